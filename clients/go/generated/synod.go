@@ -86,6 +86,7 @@ const (
 	ErrorCodeDiskFull               ErrorCode = "disk-full"
 	ErrorCodeDraining               ErrorCode = "draining"
 	ErrorCodeEtagMismatch           ErrorCode = "etag-mismatch"
+	ErrorCodeForbidden              ErrorCode = "forbidden"
 	ErrorCodeGroupConfigDiffers     ErrorCode = "group-config-differs"
 	ErrorCodeGroupNotFound          ErrorCode = "group-not-found"
 	ErrorCodeHeadersTooLarge        ErrorCode = "headers-too-large"
@@ -124,6 +125,7 @@ const (
 	ErrorCodeReplicaDamaged         ErrorCode = "replica-damaged"
 	ErrorCodeRequestTimeout         ErrorCode = "request-timeout"
 	ErrorCodeSequenceGap            ErrorCode = "sequence-gap"
+	ErrorCodeTokenExpired           ErrorCode = "token-expired"
 	ErrorCodeTooManyGroups          ErrorCode = "too-many-groups"
 	ErrorCodeTooManyMembers         ErrorCode = "too-many-members"
 	ErrorCodeTopicClosed            ErrorCode = "topic-closed"
@@ -131,6 +133,7 @@ const (
 	ErrorCodeTopicDeleted           ErrorCode = "topic-deleted"
 	ErrorCodeTopicFull              ErrorCode = "topic-full"
 	ErrorCodeTopicNotFound          ErrorCode = "topic-not-found"
+	ErrorCodeUnauthenticated        ErrorCode = "unauthenticated"
 	ErrorCodeUnknownField           ErrorCode = "unknown-field"
 	ErrorCodeUnknownParameter       ErrorCode = "unknown-parameter"
 	ErrorCodeUnsupportedMediaType   ErrorCode = "unsupported-media-type"
@@ -149,6 +152,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeDraining:
 		return true
 	case ErrorCodeEtagMismatch:
+		return true
+	case ErrorCodeForbidden:
 		return true
 	case ErrorCodeGroupConfigDiffers:
 		return true
@@ -226,6 +231,8 @@ func (e ErrorCode) Valid() bool {
 		return true
 	case ErrorCodeSequenceGap:
 		return true
+	case ErrorCodeTokenExpired:
+		return true
 	case ErrorCodeTooManyGroups:
 		return true
 	case ErrorCodeTooManyMembers:
@@ -239,6 +246,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeTopicFull:
 		return true
 	case ErrorCodeTopicNotFound:
+		return true
+	case ErrorCodeUnauthenticated:
 		return true
 	case ErrorCodeUnknownField:
 		return true
@@ -1173,6 +1182,51 @@ type BrokerList struct {
 	Items []Broker `json:"items"`
 }
 
+// Caller defines model for Caller.
+type Caller struct {
+	// ExpiresAt When the credentials expire.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the caller may do.
+	Grants []string `json:"grants"`
+
+	// IsOpen The cluster has no keys and asks for none.
+	IsOpen bool `json:"isOpen"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name The name of the key, followed by the subject of a token.
+	Name string `json:"name"`
+
+	// Principal Identifies the caller in the audit log.
+	Principal string `json:"principal"`
+}
+
+// ChangedKey defines model for ChangedKey.
+type ChangedKey struct {
+	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
+	BrokersBehind []string `json:"brokersBehind"`
+
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
 // Cluster defines model for Cluster.
 type Cluster struct {
 	// AliveCount The number of live brokers.
@@ -1198,6 +1252,33 @@ type Cluster struct {
 
 	// Version The version of the responding broker.
 	Version string `json:"version"`
+}
+
+// CreatedKey defines model for CreatedKey.
+type CreatedKey struct {
+	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
+	BrokersBehind []string `json:"brokersBehind"`
+
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Key The secret. It is shown only this once.
+	Key string `json:"key"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
 }
 
 // ErrorCode The machine-readable error code.
@@ -1302,7 +1383,9 @@ type GroupInfo struct {
 
 // GroupList defines model for GroupList.
 type GroupList struct {
-	Items []GroupSummary `json:"items"`
+	// Incomplete `true` if groups may be missing from this page, because the brokers that store them are unavailable.
+	Incomplete *bool          `json:"incomplete,omitempty"`
+	Items      []GroupSummary `json:"items"`
 
 	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
 	NextPageToken *string `json:"nextPageToken,omitempty"`
@@ -1312,6 +1395,9 @@ type GroupList struct {
 type GroupMember struct {
 	// HeardMs The time since the member’s lease was last renewed.
 	HeardMs int64 `json:"heardMs"`
+
+	// Leased Records that the member had received but not acknowledged, `heardMs` ago.
+	Leased int64 `json:"leased"`
 
 	// Member The name of a member of an ordered group.
 	Member string `json:"member"`
@@ -1331,7 +1417,7 @@ type GroupPartition struct {
 	// Lag Retained records that are neither acknowledged nor parked.
 	Lag *int64 `json:"lag,omitempty"`
 
-	// Leased Records that workers hold.
+	// Leased Records that queue workers or HTTP workers hold. Members report theirs in `members`.
 	Leased int64 `json:"leased"`
 
 	// NextOffset The offset at which the group continues.
@@ -1506,6 +1592,65 @@ type Health struct {
 // HealthStatus defines model for Health.Status.
 type HealthStatus string
 
+// Key defines model for Key.
+type Key struct {
+	// CreatedAt When the key was created.
+	CreatedAt *time.Time `json:"createdAt,omitempty"`
+
+	// ExpiresAt When the key expires.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Id The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+	Id string `json:"id"`
+
+	// Limits An omitted limit means unlimited.
+	Limits Limits `json:"limits"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
+// KeyChange defines model for KeyChange.
+type KeyChange struct {
+	// ExpiresAt When the key expires. `null` means never.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants Replaces all grants.
+	Grants *[]string `json:"grants,omitempty"`
+
+	// Limits Omitted limits are unchanged. `null` removes a limit.
+	Limits *LimitsChange `json:"limits,omitempty"`
+
+	// Name A label for people. It need not be unique.
+	Name *string `json:"name,omitempty"`
+}
+
+// KeyList defines model for KeyList.
+type KeyList struct {
+	Items []Key `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+}
+
+// KeySpec defines model for KeySpec.
+type KeySpec struct {
+	// ExpiresAt When the key expires. Default: never.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
+
+	// Grants What the key allows.
+	Grants []string `json:"grants"`
+
+	// Limits An omitted limit means unlimited.
+	Limits *Limits `json:"limits,omitempty"`
+
+	// Name A label for people. It need not be unique.
+	Name string `json:"name"`
+}
+
 // LeaderMove defines model for LeaderMove.
 type LeaderMove struct {
 	// Broker The new leader. It must hold a replica.
@@ -1556,6 +1701,42 @@ type LeasedRecord struct {
 
 	// Value The value, if it was produced as JSON.
 	Value interface{} `json:"value,omitempty"`
+}
+
+// Limits An omitted limit means unlimited.
+type Limits struct {
+	// Partitions Partitions of all topics that the principal has created.
+	Partitions *int64 `json:"partitions,omitempty"`
+
+	// ProduceBytesPerSecond Produced bytes per second, at each broker.
+	ProduceBytesPerSecond *int64 `json:"produceBytesPerSecond,omitempty"`
+
+	// ReadBytesPerSecond Read bytes per second, at each broker.
+	ReadBytesPerSecond *int64 `json:"readBytesPerSecond,omitempty"`
+
+	// RequestsPerSecond Requests per second, at each broker.
+	RequestsPerSecond *int64 `json:"requestsPerSecond,omitempty"`
+
+	// Streams Open WebSockets, streams and ingests, at each broker.
+	Streams *int64 `json:"streams,omitempty"`
+}
+
+// LimitsChange Omitted limits are unchanged. `null` removes a limit.
+type LimitsChange struct {
+	// Partitions Partitions of all topics that the principal has created.
+	Partitions *int64 `json:"partitions,omitempty"`
+
+	// ProduceBytesPerSecond Produced bytes per second, at each broker.
+	ProduceBytesPerSecond *int64 `json:"produceBytesPerSecond,omitempty"`
+
+	// ReadBytesPerSecond Read bytes per second, at each broker.
+	ReadBytesPerSecond *int64 `json:"readBytesPerSecond,omitempty"`
+
+	// RequestsPerSecond Requests per second, at each broker.
+	RequestsPerSecond *int64 `json:"requestsPerSecond,omitempty"`
+
+	// Streams Open WebSockets, streams and ingests, at each broker.
+	Streams *int64 `json:"streams,omitempty"`
 }
 
 // Offsets defines model for Offsets.
@@ -1981,6 +2162,27 @@ type StuckRecord struct {
 	Reason *string `json:"reason,omitempty"`
 }
 
+// Token defines model for Token.
+type Token struct {
+	// ExpiresAt When the token expires.
+	ExpiresAt time.Time `json:"expiresAt"`
+
+	// Token Send it as `Authorization: Bearer …`.
+	Token string `json:"token"`
+}
+
+// TokenSpec defines model for TokenSpec.
+type TokenSpec struct {
+	// ExpiresInMs The lifetime. Default: one hour.
+	ExpiresInMs *int64 `json:"expiresInMs,omitempty"`
+
+	// Grants A subset of the key’s grants. Default: all of them.
+	Grants *[]string `json:"grants,omitempty"`
+
+	// Subject Names the token’s user in the audit log: up to 128 ASCII characters without spaces.
+	Subject *string `json:"subject,omitempty"`
+}
+
 // Topic defines model for Topic.
 type Topic struct {
 	Config TopicConfig `json:"config"`
@@ -2210,6 +2412,27 @@ type ListGroupsParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+}
+
+// ListKeysParams defines parameters for ListKeys.
+type ListKeysParams struct {
+	// Limit The maximum number of items.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+}
+
+// RevokeKeyParams defines parameters for RevokeKey.
+type RevokeKeyParams struct {
+	// IfMatch Apply the request only if the key still has this ETag.
+	IfMatch *string `json:"if-match,omitempty"`
+}
+
+// AlterKeyParams defines parameters for AlterKey.
+type AlterKeyParams struct {
+	// IfMatch Apply the request only if the key still has this ETag.
+	IfMatch *string `json:"if-match,omitempty"`
 }
 
 // ListOperationsParams defines parameters for ListOperations.
@@ -2641,6 +2864,15 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// CreateKeyJSONRequestBody defines body for CreateKey for application/json ContentType.
+type CreateKeyJSONRequestBody = KeySpec
+
+// AlterKeyApplicationMergePatchPlusJSONRequestBody defines body for AlterKey for application/merge-patch+json ContentType.
+type AlterKeyApplicationMergePatchPlusJSONRequestBody = KeyChange
+
+// CreateTokenJSONRequestBody defines body for CreateToken for application/json ContentType.
+type CreateTokenJSONRequestBody = TokenSpec
+
 // AlterTopicApplicationMergePatchPlusJSONRequestBody defines body for AlterTopic for application/merge-patch+json ContentType.
 type AlterTopicApplicationMergePatchPlusJSONRequestBody = TopicChange
 
@@ -2970,7 +3202,7 @@ type ClientInterface interface {
 
 	// GetMetrics Show metrics in the Prometheus text format
 	//
-	// Returns the counters, gauges and histograms of this broker only.
+	// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2991,105 +3223,180 @@ type ClientInterface interface {
 
 	// ListBrokers List the brokers
 	//
-	// Lists all members, sorted by id. Removed brokers are not included.
+	// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 	ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveBroker Remove a broker from the cluster
 	//
-	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 	RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBroker Show a broker
 	//
-	// Returns one entry of the broker list.
+	// Returns one entry of the broker list. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
 	GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UndrainBroker Return a drained broker to service
 	//
-	// Allows new replicas on the broker again. Does nothing if the broker is not drained.
+	// Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
 	UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DrainBroker Move all replicas off a broker
 	//
-	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 	//
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetCluster Show the cluster and its controller
 	//
-	// Returns the view of the responding broker.
+	// Returns the view of the responding broker. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FinishUpgrade Finish an upgrade
 	//
-	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
 	//
 	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListGroups List the consumer groups of all topics
 	//
-	// Sorted by topic, then by name. `prefix` applies to the name of the group.
+	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
 	ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListKeys List the keys, without their secrets
+	//
+	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	//
+	// Corresponds with GET /v1/keys (the `ListKeys` operationId).
+	ListKeys(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CreateKeyWithBody Create a key
+	//
+	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+	CreateKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CreateKey Create a key
+	//
+	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+	CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RevokeKey Revoke a key and its tokens
+	//
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+	//
+	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
+	RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetKey Show a key, without its secret
+	//
+	// Returns the view of the responding broker. Needs `admin`.
+	//
+	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
+	GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AlterKeyWithBody Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+	AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type.
+	//
+	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+	AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListOperations List running and recent operations
 	//
-	// Operations are long-running changes. Lists those that the responding broker knows, newest first.
+	// Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs `observe`.
 	//
 	// Corresponds with GET /v1/operations (the `ListOperations` operationId).
 	ListOperations(ctx context.Context, params *ListOperationsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetOperation Show the progress of an operation
 	//
-	// The cluster keeps the last 1,000 finished operations.
+	// The cluster keeps the last 1,000 finished operations. Needs `observe`.
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 	GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// CancelOperation Cancel an operation
 	//
-	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// CreateTokenWithBody Create a short-lived token for a browser or an end user
+	//
+	// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+	CreateTokenWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CreateToken Create a short-lived token for a browser or an end user
+	//
+	// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+	CreateToken(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListTopics List topics, sorted by name
 	//
-	// Does not include the live state of the partitions.
+	// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/topics (the `ListTopics` operationId).
 	ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteTopic Delete a topic and its records
 	//
-	// This cannot be undone. A later topic with the same name is a different topic.
+	// This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
 	DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetTopic Show a topic with the live state of its partitions
 	//
-	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterTopicWithBody Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3098,7 +3405,7 @@ type ClientInterface interface {
 
 	// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -3107,7 +3414,7 @@ type ClientInterface interface {
 
 	// CreateTopicWithBody Create a topic
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3116,7 +3423,7 @@ type ClientInterface interface {
 
 	// CreateTopic Create a topic
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3125,7 +3432,7 @@ type ClientInterface interface {
 
 	// ProduceBatchWithBody Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3134,7 +3441,7 @@ type ClientInterface interface {
 
 	// ProduceBatch Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3143,35 +3450,35 @@ type ClientInterface interface {
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListTopicGroups List the consumer groups of a topic
 	//
-	// Sorted by name.
+	// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
 	ListTopicGroups(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteGroup Delete a consumer group and its positions
 	//
-	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off.
+	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
 	DeleteGroup(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetGroup Show a consumer group with its lag, members and partitions
 	//
-	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 	GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// AlterGroupWithBody Pause or resume a consumer group, or change its settings
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3180,7 +3487,7 @@ type ClientInterface interface {
 
 	// AlterGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -3189,7 +3496,7 @@ type ClientInterface interface {
 
 	// CreateGroupWithBody Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3198,7 +3505,7 @@ type ClientInterface interface {
 
 	// CreateGroup Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3207,35 +3514,35 @@ type ClientInterface interface {
 
 	// FetchRecords Settle the previous delivery and lease several records
 	//
-	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 	FetchRecords(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveGroupMember Remove a member from an ordered group
 	//
-	// Its partitions go to the other members. A member that is still running can join again.
+	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 	//
 	// Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
 	RemoveGroupMember(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FetchNext Settle the previous record and lease the next one
 	//
-	// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off.
+	// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNext(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListParkedRecords List the records that have used up their attempts
 	//
-	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 	ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UnparkRecordsWithBody Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3244,7 +3551,7 @@ type ClientInterface interface {
 
 	// UnparkRecords Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3253,7 +3560,7 @@ type ClientInterface interface {
 
 	// SeekGroupWithBody Move a consumer group to another position
 	//
-	// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+	// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3262,7 +3569,7 @@ type ClientInterface interface {
 
 	// SeekGroup Move a consumer group to another position
 	//
-	// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+	// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3271,7 +3578,7 @@ type ClientInterface interface {
 
 	// SettleDeliveryWithBody Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3280,7 +3587,7 @@ type ClientInterface interface {
 
 	// SettleDelivery Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3289,7 +3596,7 @@ type ClientInterface interface {
 
 	// IngestRecordsWithBody Append a stream of records, one per line
 	//
-	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3298,7 +3605,7 @@ type ClientInterface interface {
 
 	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
-	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3307,7 +3614,7 @@ type ClientInterface interface {
 
 	// MoveLeader Transfer the leadership of a partition
 	//
-	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3316,35 +3623,35 @@ type ClientInterface interface {
 
 	// GetOffsets Show the offset range of a partition, and resolve a position
 	//
-	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 	GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetPaxos Show the live Paxos state of a partition
 	//
-	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 	GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadPage Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 	ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadRecord Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 	ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveReplicasWithBody Move a partition to other brokers
 	//
-	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3353,7 +3660,7 @@ type ClientInterface interface {
 
 	// MoveReplicas Move a partition to other brokers
 	//
-	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3362,7 +3669,7 @@ type ClientInterface interface {
 
 	// TrimPartitionWithBody Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3371,7 +3678,7 @@ type ClientInterface interface {
 
 	// TrimPartition Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -3380,14 +3687,14 @@ type ClientInterface interface {
 
 	// ReadTopic Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 	ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -3396,10 +3703,17 @@ type ClientInterface interface {
 
 	// StreamTopic Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// WhoAmI Show the caller and its grants
+	//
+	// A request without credentials shows what anonymous callers may do.
+	//
+	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
+	WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
 // GetLive Check whether the broker is alive
@@ -3421,7 +3735,7 @@ func (c *Client) GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*h
 
 // GetMetrics Show metrics in the Prometheus text format
 //
-// Returns the counters, gauges and histograms of this broker only.
+// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3472,7 +3786,7 @@ func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // ListBrokers List the brokers
 //
-// Lists all members, sorted by id. Removed brokers are not included.
+// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3489,7 +3803,7 @@ func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // RemoveBroker Remove a broker from the cluster
 //
-// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
 //
 // Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 func (c *Client) RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3506,7 +3820,7 @@ func (c *Client) RemoveBroker(ctx context.Context, broker string, params *Remove
 
 // GetBroker Show a broker
 //
-// Returns one entry of the broker list.
+// Returns one entry of the broker list. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
 func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3523,7 +3837,7 @@ func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...Req
 
 // UndrainBroker Return a drained broker to service
 //
-// Allows new replicas on the broker again. Does nothing if the broker is not drained.
+// Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 //
 // Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
 func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3540,7 +3854,7 @@ func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ..
 
 // DrainBroker Move all replicas off a broker
 //
-// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 //
 // Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3557,7 +3871,7 @@ func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...R
 
 // GetCluster Show the cluster and its controller
 //
-// Returns the view of the responding broker.
+// Returns the view of the responding broker. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3574,7 +3888,7 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // FinishUpgrade Finish an upgrade
 //
-// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
 //
 // Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
 func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3591,7 +3905,7 @@ func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorF
 
 // ListGroups List the consumer groups of all topics
 //
-// Sorted by topic, then by name. `prefix` applies to the name of the group.
+// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/groups (the `ListGroups` operationId).
 func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3606,9 +3920,136 @@ func (c *Client) ListGroups(ctx context.Context, params *ListGroupsParams, reqEd
 	return c.Client.Do(req)
 }
 
+// ListKeys List the keys, without their secrets
+//
+// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+//
+// Corresponds with GET /v1/keys (the `ListKeys` operationId).
+func (c *Client) ListKeys(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListKeysRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CreateKeyWithBody Create a key
+//
+// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+func (c *Client) CreateKeyWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateKeyRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CreateKey Create a key
+//
+// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+func (c *Client) CreateKey(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateKeyRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RevokeKey Revoke a key and its tokens
+//
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+//
+// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
+func (c *Client) RevokeKey(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRevokeKeyRequest(c.Server, key, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetKey Show a key, without its secret
+//
+// Returns the view of the responding broker. Needs `admin`.
+//
+// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
+func (c *Client) GetKey(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetKeyRequest(c.Server, key)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterKeyWithBody Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+func (c *Client) AlterKeyWithBody(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterKeyRequestWithBody(c.Server, key, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterKeyWithApplicationMergePatchPlusJSONBody Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type.
+//
+// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+func (c *Client) AlterKeyWithApplicationMergePatchPlusJSONBody(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(c.Server, key, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListOperations List running and recent operations
 //
-// Operations are long-running changes. Lists those that the responding broker knows, newest first.
+// Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs `observe`.
 //
 // Corresponds with GET /v1/operations (the `ListOperations` operationId).
 func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3625,7 +4066,7 @@ func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParam
 
 // GetOperation Show the progress of an operation
 //
-// The cluster keeps the last 1,000 finished operations.
+// The cluster keeps the last 1,000 finished operations. Needs `observe`.
 //
 // Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3642,7 +4083,7 @@ func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors 
 
 // CancelOperation Cancel an operation
 //
-// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 //
 // Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 func (c *Client) CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3657,9 +4098,47 @@ func (c *Client) CancelOperation(ctx context.Context, operation string, reqEdito
 	return c.Client.Do(req)
 }
 
+// CreateTokenWithBody Create a short-lived token for a browser or an end user
+//
+// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+func (c *Client) CreateTokenWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateTokenRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CreateToken Create a short-lived token for a browser or an end user
+//
+// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+func (c *Client) CreateToken(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCreateTokenRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListTopics List topics, sorted by name
 //
-// Does not include the live state of the partitions.
+// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/topics (the `ListTopics` operationId).
 func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3676,7 +4155,7 @@ func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEd
 
 // DeleteTopic Delete a topic and its records
 //
-// This cannot be undone. A later topic with the same name is a different topic.
+// This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
 func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3693,7 +4172,7 @@ func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTo
 
 // GetTopic Show a topic with the live state of its partitions
 //
-// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3710,7 +4189,7 @@ func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicPar
 
 // AlterTopicWithBody Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3729,7 +4208,7 @@ func (c *Client) AlterTopicWithBody(ctx context.Context, topic string, params *A
 
 // AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -3748,7 +4227,7 @@ func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Con
 
 // CreateTopicWithBody Create a topic
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3767,7 +4246,7 @@ func (c *Client) CreateTopicWithBody(ctx context.Context, topic string, contentT
 
 // CreateTopic Create a topic
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3786,7 +4265,7 @@ func (c *Client) CreateTopic(ctx context.Context, topic string, body CreateTopic
 
 // ProduceBatchWithBody Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3805,7 +4284,7 @@ func (c *Client) ProduceBatchWithBody(ctx context.Context, topic string, params 
 
 // ProduceBatch Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3824,7 +4303,7 @@ func (c *Client) ProduceBatch(ctx context.Context, topic string, params *Produce
 
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3841,7 +4320,7 @@ func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowE
 
 // ListTopicGroups List the consumer groups of a topic
 //
-// Sorted by name.
+// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups (the `ListTopicGroups` operationId).
 func (c *Client) ListTopicGroups(ctx context.Context, topic string, params *ListTopicGroupsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3858,7 +4337,7 @@ func (c *Client) ListTopicGroups(ctx context.Context, topic string, params *List
 
 // DeleteGroup Delete a consumer group and its positions
 //
-// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off.
+// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group} (the `DeleteGroup` operationId).
 func (c *Client) DeleteGroup(ctx context.Context, topic string, group string, params *DeleteGroupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3875,7 +4354,7 @@ func (c *Client) DeleteGroup(ctx context.Context, topic string, group string, pa
 
 // GetGroup Show a consumer group with its lag, members and partitions
 //
-// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 func (c *Client) GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3892,7 +4371,7 @@ func (c *Client) GetGroup(ctx context.Context, topic string, group string, reqEd
 
 // AlterGroupWithBody Pause or resume a consumer group, or change its settings
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3911,7 +4390,7 @@ func (c *Client) AlterGroupWithBody(ctx context.Context, topic string, group str
 
 // AlterGroupWithApplicationMergePatchPlusJSONBody Pause or resume a consumer group, or change its settings
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -3930,7 +4409,7 @@ func (c *Client) AlterGroupWithApplicationMergePatchPlusJSONBody(ctx context.Con
 
 // CreateGroupWithBody Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3949,7 +4428,7 @@ func (c *Client) CreateGroupWithBody(ctx context.Context, topic string, group st
 
 // CreateGroup Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -3968,7 +4447,7 @@ func (c *Client) CreateGroup(ctx context.Context, topic string, group string, bo
 
 // FetchRecords Settle the previous delivery and lease several records
 //
-// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 func (c *Client) FetchRecords(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3985,7 +4464,7 @@ func (c *Client) FetchRecords(ctx context.Context, topic string, group string, p
 
 // RemoveGroupMember Remove a member from an ordered group
 //
-// Its partitions go to the other members. A member that is still running can join again.
+// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 //
 // Corresponds with DELETE /v1/topics/{topic}/groups/{group}/members/{member} (the `RemoveGroupMember` operationId).
 func (c *Client) RemoveGroupMember(ctx context.Context, topic string, group string, member string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4002,7 +4481,7 @@ func (c *Client) RemoveGroupMember(ctx context.Context, topic string, group stri
 
 // FetchNext Settle the previous record and lease the next one
 //
-// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off.
+// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 func (c *Client) FetchNext(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4019,7 +4498,7 @@ func (c *Client) FetchNext(ctx context.Context, topic string, group string, para
 
 // ListParkedRecords List the records that have used up their attempts
 //
-// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 func (c *Client) ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4036,7 +4515,7 @@ func (c *Client) ListParkedRecords(ctx context.Context, topic string, group stri
 
 // UnparkRecordsWithBody Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4055,7 +4534,7 @@ func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic string, group 
 
 // UnparkRecords Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4074,7 +4553,7 @@ func (c *Client) UnparkRecords(ctx context.Context, topic string, group string, 
 
 // SeekGroupWithBody Move a consumer group to another position
 //
-// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4093,7 +4572,7 @@ func (c *Client) SeekGroupWithBody(ctx context.Context, topic string, group stri
 
 // SeekGroup Move a consumer group to another position
 //
-// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4112,7 +4591,7 @@ func (c *Client) SeekGroup(ctx context.Context, topic string, group string, para
 
 // SettleDeliveryWithBody Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4131,7 +4610,7 @@ func (c *Client) SettleDeliveryWithBody(ctx context.Context, topic string, group
 
 // SettleDelivery Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4150,7 +4629,7 @@ func (c *Client) SettleDelivery(ctx context.Context, topic string, group string,
 
 // IngestRecordsWithBody Append a stream of records, one per line
 //
-// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4169,7 +4648,7 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic string, params
 
 // MoveLeaderWithBody Transfer the leadership of a partition
 //
-// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4188,7 +4667,7 @@ func (c *Client) MoveLeaderWithBody(ctx context.Context, topic string, partition
 
 // MoveLeader Transfer the leadership of a partition
 //
-// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4207,7 +4686,7 @@ func (c *Client) MoveLeader(ctx context.Context, topic string, partition int32, 
 
 // GetOffsets Show the offset range of a partition, and resolve a position
 //
-// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4224,7 +4703,7 @@ func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, 
 
 // GetPaxos Show the live Paxos state of a partition
 //
-// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4241,7 +4720,7 @@ func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, re
 
 // ReadPage Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4258,7 +4737,7 @@ func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, pa
 
 // ReadRecord Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4275,7 +4754,7 @@ func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, 
 
 // MoveReplicasWithBody Move a partition to other brokers
 //
-// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4294,7 +4773,7 @@ func (c *Client) MoveReplicasWithBody(ctx context.Context, topic string, partiti
 
 // MoveReplicas Move a partition to other brokers
 //
-// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4313,7 +4792,7 @@ func (c *Client) MoveReplicas(ctx context.Context, topic string, partition int32
 
 // TrimPartitionWithBody Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4332,7 +4811,7 @@ func (c *Client) TrimPartitionWithBody(ctx context.Context, topic string, partit
 
 // TrimPartition Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -4351,7 +4830,7 @@ func (c *Client) TrimPartition(ctx context.Context, topic string, partition int3
 
 // ReadTopic Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4368,7 +4847,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicP
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4387,11 +4866,28 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic string, params
 
 // StreamTopic Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStreamTopicRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// WhoAmI Show the caller and its grants
+//
+// A request without credentials shows what anonymous callers may do.
+//
+// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
+func (c *Client) WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewWhoAmIRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -4832,6 +5328,257 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 	return req, nil
 }
 
+// NewListKeysRequest constructs an http.Request for the ListKeys method
+func NewListKeysRequest(server string, params *ListKeysParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewCreateKeyRequest calls the generic CreateKey builder with application/json body
+func NewCreateKeyRequest(server string, body CreateKeyJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCreateKeyRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewCreateKeyRequestWithBody constructs an http.Request for the CreateKey method, with any body, and a specified content type
+func NewCreateKeyRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/keys")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRevokeKeyRequest constructs an http.Request for the RevokeKey method
+func NewRevokeKeyRequest(server string, key string, params *RevokeKeyParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewGetKeyRequest constructs an http.Request for the GetKey method
+func NewGetKeyRequest(server string, key string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterKey builder with application/merge-patch+json body
+func NewAlterKeyRequestWithApplicationMergePatchPlusJSONBody(server string, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewAlterKeyRequestWithBody(server, key, params, "application/merge-patch+json", bodyReader)
+}
+
+// NewAlterKeyRequestWithBody constructs an http.Request for the AlterKey method, with any body, and a specified content type
+func NewAlterKeyRequestWithBody(server string, key string, params *AlterKeyParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "key", key, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/keys/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IfMatch != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "if-match", *params.IfMatch, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("if-match", headerParam0)
+		}
+
+	}
+
+	return req, nil
+}
+
 // NewListOperationsRequest constructs an http.Request for the ListOperations method
 func NewListOperationsRequest(server string, params *ListOperationsParams) (*http.Request, error) {
 	var err error
@@ -4950,6 +5697,46 @@ func NewCancelOperationRequest(server string, operation string) (*http.Request, 
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewCreateTokenRequest calls the generic CreateToken builder with application/json body
+func NewCreateTokenRequest(server string, body CreateTokenJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCreateTokenRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewCreateTokenRequestWithBody constructs an http.Request for the CreateToken method, with any body, and a specified content type
+func NewCreateTokenRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/tokens")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -7681,6 +8468,33 @@ func NewStreamTopicRequest(server string, topic string, params *StreamTopicParam
 	return req, nil
 }
 
+// NewWhoAmIRequest constructs an http.Request for the WhoAmI method
+func NewWhoAmIRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/whoami")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 func (c *Client) applyEditors(ctx context.Context, req *http.Request, additionalEditors []RequestEditorFn) error {
 	for _, r := range c.RequestEditors {
 		if err := r(ctx, req); err != nil {
@@ -7736,7 +8550,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetMetricsWithResponse Show metrics in the Prometheus text format
 	//
-	// Returns the counters, gauges and histograms of this broker only.
+	// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7763,7 +8577,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListBrokersWithResponse List the brokers
 	//
-	// Lists all members, sorted by id. Removed brokers are not included.
+	// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7772,7 +8586,7 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveBrokerWithResponse Remove a broker from the cluster
 	//
-	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7781,7 +8595,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetBrokerWithResponse Show a broker
 	//
-	// Returns one entry of the broker list.
+	// Returns one entry of the broker list. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7790,7 +8604,7 @@ type ClientWithResponsesInterface interface {
 
 	// UndrainBrokerWithResponse Return a drained broker to service
 	//
-	// Allows new replicas on the broker again. Does nothing if the broker is not drained.
+	// Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7799,7 +8613,7 @@ type ClientWithResponsesInterface interface {
 
 	// DrainBrokerWithResponse Move all replicas off a broker
 	//
-	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7808,7 +8622,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetClusterWithResponse Show the cluster and its controller
 	//
-	// Returns the view of the responding broker.
+	// Returns the view of the responding broker. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7817,7 +8631,7 @@ type ClientWithResponsesInterface interface {
 
 	// FinishUpgradeWithResponse Finish an upgrade
 	//
-	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7826,16 +8640,79 @@ type ClientWithResponsesInterface interface {
 
 	// ListGroupsWithResponse List the consumer groups of all topics
 	//
-	// Sorted by topic, then by name. `prefix` applies to the name of the group.
+	// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/groups (the `ListGroups` operationId).
 	ListGroupsWithResponse(ctx context.Context, params *ListGroupsParams, reqEditors ...RequestEditorFn) (*ListGroupsResponse, error)
 
+	// ListKeysWithResponse List the keys, without their secrets
+	//
+	// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/keys (the `ListKeys` operationId).
+	ListKeysWithResponse(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*ListKeysResponse, error)
+
+	// CreateKeyWithBodyWithResponse Create a key
+	//
+	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+	CreateKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error)
+
+	// CreateKeyWithResponse Create a key
+	//
+	// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+	CreateKeyWithResponse(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error)
+
+	// RevokeKeyWithResponse Revoke a key and its tokens
+	//
+	// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
+	RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error)
+
+	// GetKeyWithResponse Show a key, without its secret
+	//
+	// Returns the view of the responding broker. Needs `admin`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
+	GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error)
+
+	// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+	AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+
+	// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+	//
+	// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+	AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error)
+
 	// ListOperationsWithResponse List running and recent operations
 	//
-	// Operations are long-running changes. Lists those that the responding broker knows, newest first.
+	// Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7844,7 +8721,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetOperationWithResponse Show the progress of an operation
 	//
-	// The cluster keeps the last 1,000 finished operations.
+	// The cluster keeps the last 1,000 finished operations. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7853,16 +8730,34 @@ type ClientWithResponsesInterface interface {
 
 	// CancelOperationWithResponse Cancel an operation
 	//
-	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
 
+	// CreateTokenWithBodyWithResponse Create a short-lived token for a browser or an end user
+	//
+	// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+	CreateTokenWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTokenResponse, error)
+
+	// CreateTokenWithResponse Create a short-lived token for a browser or an end user
+	//
+	// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+	CreateTokenWithResponse(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTokenResponse, error)
+
 	// ListTopicsWithResponse List topics, sorted by name
 	//
-	// Does not include the live state of the partitions.
+	// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7871,7 +8766,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteTopicWithResponse Delete a topic and its records
 	//
-	// This cannot be undone. A later topic with the same name is a different topic.
+	// This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7880,7 +8775,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetTopicWithResponse Show a topic with the live state of its partitions
 	//
-	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7889,7 +8784,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7898,7 +8793,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7907,7 +8802,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTopicWithBodyWithResponse Create a topic
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7916,7 +8811,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTopicWithResponse Create a topic
 	//
-	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7925,7 +8820,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithBodyWithResponse Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7934,7 +8829,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithResponse Append up to 1,000 records
 	//
-	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7943,7 +8838,7 @@ type ClientWithResponsesInterface interface {
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7952,7 +8847,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListTopicGroupsWithResponse List the consumer groups of a topic
 	//
-	// Sorted by name.
+	// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7961,7 +8856,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteGroupWithResponse Delete a consumer group and its positions
 	//
-	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off.
+	// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7970,7 +8865,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetGroupWithResponse Show a consumer group with its lag, members and partitions
 	//
-	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7979,7 +8874,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7988,7 +8883,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
 	//
-	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -7997,7 +8892,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateGroupWithBodyWithResponse Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8006,7 +8901,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateGroupWithResponse Create a consumer group
 	//
-	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+	// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8015,7 +8910,7 @@ type ClientWithResponsesInterface interface {
 
 	// FetchRecordsWithResponse Settle the previous delivery and lease several records
 	//
-	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8024,7 +8919,7 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveGroupMemberWithResponse Remove a member from an ordered group
 	//
-	// Its partitions go to the other members. A member that is still running can join again.
+	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8033,7 +8928,7 @@ type ClientWithResponsesInterface interface {
 
 	// FetchNextWithResponse Settle the previous record and lease the next one
 	//
-	// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off.
+	// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8042,7 +8937,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListParkedRecordsWithResponse List the records that have used up their attempts
 	//
-	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8051,7 +8946,7 @@ type ClientWithResponsesInterface interface {
 
 	// UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8060,7 +8955,7 @@ type ClientWithResponsesInterface interface {
 
 	// UnparkRecordsWithResponse Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8069,7 +8964,7 @@ type ClientWithResponsesInterface interface {
 
 	// SeekGroupWithBodyWithResponse Move a consumer group to another position
 	//
-	// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+	// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8078,7 +8973,7 @@ type ClientWithResponsesInterface interface {
 
 	// SeekGroupWithResponse Move a consumer group to another position
 	//
-	// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+	// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8087,7 +8982,7 @@ type ClientWithResponsesInterface interface {
 
 	// SettleDeliveryWithBodyWithResponse Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8096,7 +8991,7 @@ type ClientWithResponsesInterface interface {
 
 	// SettleDeliveryWithResponse Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8105,7 +9000,7 @@ type ClientWithResponsesInterface interface {
 
 	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
-	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8114,7 +9009,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
-	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8123,7 +9018,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveLeaderWithResponse Transfer the leadership of a partition
 	//
-	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8132,7 +9027,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 	//
-	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8141,7 +9036,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetPaxosWithResponse Show the live Paxos state of a partition
 	//
-	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8150,7 +9045,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadPageWithResponse Read a page of records
 	//
-	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8159,7 +9054,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadRecordWithResponse Read the value of one record as it was produced
 	//
-	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8168,7 +9063,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveReplicasWithBodyWithResponse Move a partition to other brokers
 	//
-	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8177,7 +9072,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveReplicasWithResponse Move a partition to other brokers
 	//
-	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8186,7 +9081,7 @@ type ClientWithResponsesInterface interface {
 
 	// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8195,7 +9090,7 @@ type ClientWithResponsesInterface interface {
 
 	// TrimPartitionWithResponse Delete the oldest records of a partition
 	//
-	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8204,7 +9099,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadTopicWithResponse Read a page of records from all partitions
 	//
-	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -8213,7 +9108,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8222,12 +9117,21 @@ type ClientWithResponsesInterface interface {
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
-	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopicWithResponse(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*StreamTopicResponse, error)
+
+	// WhoAmIWithResponse Show the caller and its grants
+	//
+	// A request without credentials shows what anonymous callers may do.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
+	WhoAmIWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoAmIResponse, error)
 }
 
 // GetLiveResponse200Headers the declared response headers of an HTTP 200 response for GetLive
@@ -8326,6 +9230,8 @@ type GetMetricsResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -8337,6 +9243,11 @@ type GetMetricsResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetMetricsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetMetricsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -8561,6 +9472,8 @@ type ListBrokersResponse struct {
 	JSON200 *BrokerList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -8577,6 +9490,11 @@ func (r ListBrokersResponse) GetJSON200() *BrokerList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListBrokersResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListBrokersResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -8632,6 +9550,8 @@ type RemoveBrokerResponse struct {
 	JSON202 *Operation
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -8658,6 +9578,11 @@ func (r RemoveBrokerResponse) GetJSON202() *Operation {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r RemoveBrokerResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RemoveBrokerResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -8737,6 +9662,8 @@ type GetBrokerResponse struct {
 	JSON200 *Broker
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -8755,6 +9682,11 @@ func (r GetBrokerResponse) GetJSON200() *Broker {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetBrokerResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetBrokerResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -8812,6 +9744,8 @@ type UndrainBrokerResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -8831,6 +9765,11 @@ type UndrainBrokerResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r UndrainBrokerResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r UndrainBrokerResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -8906,6 +9845,8 @@ type DrainBrokerResponse struct {
 	JSON202 *Operation
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -8932,6 +9873,11 @@ func (r DrainBrokerResponse) GetJSON202() *Operation {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r DrainBrokerResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r DrainBrokerResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9011,6 +9957,8 @@ type GetClusterResponse struct {
 	JSON200 *Cluster
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -9027,6 +9975,11 @@ func (r GetClusterResponse) GetJSON200() *Cluster {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetClusterResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetClusterResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9079,6 +10032,8 @@ type FinishUpgradeResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
@@ -9096,6 +10051,11 @@ type FinishUpgradeResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r FinishUpgradeResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9165,6 +10125,8 @@ type ListGroupsResponse struct {
 	JSON200 *GroupList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
@@ -9185,6 +10147,11 @@ func (r ListGroupsResponse) GetJSON200() *GroupList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListGroupsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListGroupsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9236,6 +10203,541 @@ func (r ListGroupsResponse) ContentType() string {
 	return ""
 }
 
+// ListKeysResponse200Headers the declared response headers of an HTTP 200 response for ListKeys
+type ListKeysResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type ListKeysResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *KeyList
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ListKeysResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListKeysResponse) GetJSON200() *KeyList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListKeysResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListKeysResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListKeysResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListKeysResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListKeysResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListKeysResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListKeysResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListKeysResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// CreateKeyResponse201Headers the declared response headers of an HTTP 201 response for CreateKey
+type CreateKeyResponse201Headers struct {
+	ETag        string
+	RequestId   string
+	SynodBroker string
+}
+
+type CreateKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *CreatedKey
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *CreateKeyResponse201Headers
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r CreateKeyResponse) GetJSON201() *CreatedKey {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CreateKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CreateKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CreateKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CreateKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CreateKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RevokeKeyResponse200Headers the declared response headers of an HTTP 200 response for RevokeKey
+type RevokeKeyResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type RevokeKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ChangedKey
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
+	ApplicationproblemJSON412 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RevokeKeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RevokeKeyResponse) GetJSON200() *ChangedKey {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON412() *Problem {
+	return r.ApplicationproblemJSON412
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RevokeKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RevokeKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RevokeKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RevokeKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RevokeKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetKeyResponse200Headers the declared response headers of an HTTP 200 response for GetKey
+type GetKeyResponse200Headers struct {
+	ETag        string
+	RequestId   string
+	SynodBroker string
+}
+
+type GetKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Key
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetKeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetKeyResponse) GetJSON200() *Key {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetKeyResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetKeyResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetKeyResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetKeyResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// AlterKeyResponse200Headers the declared response headers of an HTTP 200 response for AlterKey
+type AlterKeyResponse200Headers struct {
+	ETag        string
+	RequestId   string
+	SynodBroker string
+}
+
+type AlterKeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ChangedKey
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
+	ApplicationproblemJSON412 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *AlterKeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AlterKeyResponse) GetJSON200() *ChangedKey {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON412() *Problem {
+	return r.ApplicationproblemJSON412
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AlterKeyResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AlterKeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AlterKeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AlterKeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AlterKeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListOperationsResponse200Headers the declared response headers of an HTTP 200 response for ListOperations
 type ListOperationsResponse200Headers struct {
 	RequestId   string
@@ -9249,6 +10751,8 @@ type ListOperationsResponse struct {
 	JSON200 *OperationList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -9265,6 +10769,11 @@ func (r ListOperationsResponse) GetJSON200() *OperationList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListOperationsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListOperationsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9319,6 +10828,8 @@ type GetOperationResponse struct {
 	JSON200 *Operation
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -9341,6 +10852,11 @@ func (r GetOperationResponse) GetJSON200() *Operation {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetOperationResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetOperationResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9410,6 +10926,8 @@ type CancelOperationResponse struct {
 	JSON200 *Operation
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -9434,6 +10952,11 @@ func (r CancelOperationResponse) GetJSON200() *Operation {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r CancelOperationResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CancelOperationResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9495,6 +11018,104 @@ func (r CancelOperationResponse) ContentType() string {
 	return ""
 }
 
+// CreateTokenResponse201Headers the declared response headers of an HTTP 201 response for CreateToken
+type CreateTokenResponse201Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type CreateTokenResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Token
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *CreateTokenResponse201Headers
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r CreateTokenResponse) GetJSON201() *Token {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CreateTokenResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CreateTokenResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CreateTokenResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CreateTokenResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CreateTokenResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListTopicsResponse200Headers the declared response headers of an HTTP 200 response for ListTopics
 type ListTopicsResponse200Headers struct {
 	RequestId   string
@@ -9508,6 +11129,8 @@ type ListTopicsResponse struct {
 	JSON200 *TopicList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
@@ -9524,6 +11147,11 @@ func (r ListTopicsResponse) GetJSON200() *TopicList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListTopicsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListTopicsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9576,6 +11204,8 @@ type DeleteTopicResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -9597,6 +11227,11 @@ type DeleteTopicResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r DeleteTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r DeleteTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9677,6 +11312,8 @@ type GetTopicResponse struct {
 	JSON200 *Topic
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -9699,6 +11336,11 @@ func (r GetTopicResponse) GetJSON200() *Topic {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9769,6 +11411,8 @@ type AlterTopicResponse struct {
 	JSON200 *Topic
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -9803,6 +11447,11 @@ func (r AlterTopicResponse) GetJSON200() *Topic {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r AlterTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r AlterTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -9912,6 +11561,8 @@ type CreateTopicResponse struct {
 	JSON201 *Topic
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
@@ -9947,6 +11598,11 @@ func (r CreateTopicResponse) GetJSON201() *Topic {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r CreateTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CreateTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10049,6 +11705,8 @@ type ProduceBatchResponse struct {
 	JSON201 *BatchReceipt
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10094,6 +11752,11 @@ func (r ProduceBatchResponse) GetJSON201() *BatchReceipt {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ProduceBatchResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ProduceBatchResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10203,6 +11866,8 @@ type FollowEventsResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10226,6 +11891,11 @@ type FollowEventsResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r FollowEventsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FollowEventsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10305,6 +11975,8 @@ type ListTopicGroupsResponse struct {
 	JSON200 *GroupList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10329,6 +12001,11 @@ func (r ListTopicGroupsResponse) GetJSON200() *GroupList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListTopicGroupsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListTopicGroupsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10401,6 +12078,8 @@ type DeleteGroupResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10422,6 +12101,11 @@ type DeleteGroupResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r DeleteGroupResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r DeleteGroupResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10502,6 +12186,8 @@ type GetGroupResponse struct {
 	JSON200 *GroupStatus
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10526,6 +12212,11 @@ func (r GetGroupResponse) GetJSON200() *GroupStatus {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetGroupResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetGroupResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10601,6 +12292,8 @@ type AlterGroupResponse struct {
 	JSON200 *GroupInfo
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10633,6 +12326,11 @@ func (r AlterGroupResponse) GetJSON200() *GroupInfo {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r AlterGroupResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r AlterGroupResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10737,6 +12435,8 @@ type CreateGroupResponse struct {
 	JSON201 *GroupInfo
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10778,6 +12478,11 @@ func (r CreateGroupResponse) GetJSON201() *GroupInfo {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r CreateGroupResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CreateGroupResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10881,6 +12586,8 @@ type FetchRecordsResponse struct {
 	JSON200 *Fetched
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -10909,6 +12616,11 @@ func (r FetchRecordsResponse) GetJSON200() *Fetched {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r FetchRecordsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FetchRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -10991,6 +12703,8 @@ type RemoveGroupMemberResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11010,6 +12724,11 @@ type RemoveGroupMemberResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r RemoveGroupMemberResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RemoveGroupMemberResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11103,6 +12822,8 @@ type FetchNextResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11128,6 +12849,11 @@ type FetchNextResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r FetchNextResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FetchNextResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11212,6 +12938,8 @@ type ListParkedRecordsResponse struct {
 	JSON200 *ParkedRecordList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11236,6 +12964,11 @@ func (r ListParkedRecordsResponse) GetJSON200() *ParkedRecordList {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ListParkedRecordsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListParkedRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11310,6 +13043,8 @@ type UnparkRecordsResponse struct {
 	JSON200 *Unparked
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11338,6 +13073,11 @@ func (r UnparkRecordsResponse) GetJSON200() *Unparked {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r UnparkRecordsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r UnparkRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11423,6 +13163,8 @@ type SeekGroupResponse struct {
 	JSON200 *GroupSeekResult
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11455,6 +13197,11 @@ func (r SeekGroupResponse) GetJSON200() *GroupSeekResult {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r SeekGroupResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r SeekGroupResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11549,6 +13296,8 @@ type SettleDeliveryResponse struct {
 	JSON200 *Settled
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11577,6 +13326,11 @@ func (r SettleDeliveryResponse) GetJSON200() *Settled {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r SettleDeliveryResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r SettleDeliveryResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11666,6 +13420,8 @@ type IngestRecordsResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11699,6 +13455,11 @@ type IngestRecordsResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r IngestRecordsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11803,6 +13564,8 @@ type MoveLeaderResponse struct {
 	JSON202 *LeaderMove
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11833,6 +13596,11 @@ func (r MoveLeaderResponse) GetJSON202() *LeaderMove {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r MoveLeaderResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r MoveLeaderResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -11929,6 +13697,8 @@ type GetOffsetsResponse struct {
 	JSON200 *Offsets
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -11955,6 +13725,11 @@ func (r GetOffsetsResponse) GetJSON200() *Offsets {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetOffsetsResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetOffsetsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12029,6 +13804,8 @@ type GetPaxosResponse struct {
 	JSON200 *Paxos
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12051,6 +13828,11 @@ func (r GetPaxosResponse) GetJSON200() *Paxos {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r GetPaxosResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetPaxosResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12137,6 +13919,8 @@ type ReadPageResponse struct {
 	JSON200 *Page
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12167,6 +13951,11 @@ func (r ReadPageResponse) GetJSON200() *Page {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ReadPageResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ReadPageResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12273,6 +14062,8 @@ type ReadRecordResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12300,6 +14091,11 @@ type ReadRecordResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ReadRecordResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ReadRecordResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12380,6 +14176,8 @@ type MoveReplicasResponse struct {
 	JSON202 *Operation
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12412,6 +14210,11 @@ func (r MoveReplicasResponse) GetJSON202() *Operation {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r MoveReplicasResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r MoveReplicasResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12506,6 +14309,8 @@ type TrimPartitionResponse struct {
 	JSON200 *Trimmed
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12536,6 +14341,11 @@ func (r TrimPartitionResponse) GetJSON200() *Trimmed {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r TrimPartitionResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r TrimPartitionResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12632,6 +14442,8 @@ type ReadTopicResponse struct {
 	JSON200 *TopicPage
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12660,6 +14472,11 @@ func (r ReadTopicResponse) GetJSON200() *TopicPage {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ReadTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ReadTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12757,6 +14574,8 @@ type ProduceRecordResponse struct {
 	JSON201 *Receipt
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12802,6 +14621,11 @@ func (r ProduceRecordResponse) GetJSON201() *Receipt {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r ProduceRecordResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ProduceRecordResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -12911,6 +14735,8 @@ type StreamTopicResponse struct {
 	HTTPResponse *http.Response
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
 	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
@@ -12934,6 +14760,11 @@ type StreamTopicResponse struct {
 // GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
 func (r StreamTopicResponse) GetApplicationproblemJSON400() *Problem {
 	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r StreamTopicResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
 }
 
 // GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
@@ -13000,6 +14831,90 @@ func (r StreamTopicResponse) ContentType() string {
 	return ""
 }
 
+// WhoAmIResponse200Headers the declared response headers of an HTTP 200 response for WhoAmI
+type WhoAmIResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type WhoAmIResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Caller
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *WhoAmIResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r WhoAmIResponse) GetJSON200() *Caller {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r WhoAmIResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r WhoAmIResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r WhoAmIResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r WhoAmIResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r WhoAmIResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r WhoAmIResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r WhoAmIResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r WhoAmIResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r WhoAmIResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetLiveWithResponse Check whether the broker is alive
 //
 // The liveness probe. A slow or isolated broker still counts as alive.
@@ -13017,7 +14932,7 @@ func (c *ClientWithResponses) GetLiveWithResponse(ctx context.Context, reqEditor
 
 // GetMetricsWithResponse Show metrics in the Prometheus text format
 //
-// Returns the counters, gauges and histograms of this broker only.
+// Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13062,7 +14977,7 @@ func (c *ClientWithResponses) GetStartedWithResponse(ctx context.Context, reqEdi
 
 // ListBrokersWithResponse List the brokers
 //
-// Lists all members, sorted by id. Removed brokers are not included.
+// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13077,7 +14992,7 @@ func (c *ClientWithResponses) ListBrokersWithResponse(ctx context.Context, reqEd
 
 // RemoveBrokerWithResponse Remove a broker from the cluster
 //
-// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13092,7 +15007,7 @@ func (c *ClientWithResponses) RemoveBrokerWithResponse(ctx context.Context, brok
 
 // GetBrokerWithResponse Show a broker
 //
-// Returns one entry of the broker list.
+// Returns one entry of the broker list. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13107,7 +15022,7 @@ func (c *ClientWithResponses) GetBrokerWithResponse(ctx context.Context, broker 
 
 // UndrainBrokerWithResponse Return a drained broker to service
 //
-// Allows new replicas on the broker again. Does nothing if the broker is not drained.
+// Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13122,7 +15037,7 @@ func (c *ClientWithResponses) UndrainBrokerWithResponse(ctx context.Context, bro
 
 // DrainBrokerWithResponse Move all replicas off a broker
 //
-// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13137,7 +15052,7 @@ func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broke
 
 // GetClusterWithResponse Show the cluster and its controller
 //
-// Returns the view of the responding broker.
+// Returns the view of the responding broker. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13152,7 +15067,7 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 
 // FinishUpgradeWithResponse Finish an upgrade
 //
-// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13167,7 +15082,7 @@ func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, req
 
 // ListGroupsWithResponse List the consumer groups of all topics
 //
-// Sorted by topic, then by name. `prefix` applies to the name of the group.
+// Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13180,9 +15095,114 @@ func (c *ClientWithResponses) ListGroupsWithResponse(ctx context.Context, params
 	return ParseListGroupsResponse(rsp)
 }
 
+// ListKeysWithResponse List the keys, without their secrets
+//
+// The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/keys (the `ListKeys` operationId).
+func (c *ClientWithResponses) ListKeysWithResponse(ctx context.Context, params *ListKeysParams, reqEditors ...RequestEditorFn) (*ListKeysResponse, error) {
+	rsp, err := c.ListKeys(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListKeysResponse(rsp)
+}
+
+// CreateKeyWithBodyWithResponse Create a key
+//
+// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+func (c *ClientWithResponses) CreateKeyWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error) {
+	rsp, err := c.CreateKeyWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateKeyResponse(rsp)
+}
+
+// CreateKeyWithResponse Create a key
+//
+// Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/keys (the `CreateKey` operationId).
+func (c *ClientWithResponses) CreateKeyWithResponse(ctx context.Context, body CreateKeyJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateKeyResponse, error) {
+	rsp, err := c.CreateKey(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateKeyResponse(rsp)
+}
+
+// RevokeKeyWithResponse Revoke a key and its tokens
+//
+// Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /v1/keys/{key} (the `RevokeKey` operationId).
+func (c *ClientWithResponses) RevokeKeyWithResponse(ctx context.Context, key string, params *RevokeKeyParams, reqEditors ...RequestEditorFn) (*RevokeKeyResponse, error) {
+	rsp, err := c.RevokeKey(ctx, key, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRevokeKeyResponse(rsp)
+}
+
+// GetKeyWithResponse Show a key, without its secret
+//
+// Returns the view of the responding broker. Needs `admin`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/keys/{key} (the `GetKey` operationId).
+func (c *ClientWithResponses) GetKeyWithResponse(ctx context.Context, key string, reqEditors ...RequestEditorFn) (*GetKeyResponse, error) {
+	rsp, err := c.GetKey(ctx, key, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetKeyResponse(rsp)
+}
+
+// AlterKeyWithBodyWithResponse Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+func (c *ClientWithResponses) AlterKeyWithBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+	rsp, err := c.AlterKeyWithBody(ctx, key, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterKeyResponse(rsp)
+}
+
+// AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse Change the grants, limits, name or expiry of a key
+//
+// A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/keys/{key} (the `AlterKey` operationId).
+func (c *ClientWithResponses) AlterKeyWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, key string, params *AlterKeyParams, body AlterKeyApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterKeyResponse, error) {
+	rsp, err := c.AlterKeyWithApplicationMergePatchPlusJSONBody(ctx, key, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterKeyResponse(rsp)
+}
+
 // ListOperationsWithResponse List running and recent operations
 //
-// Operations are long-running changes. Lists those that the responding broker knows, newest first.
+// Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13197,7 +15217,7 @@ func (c *ClientWithResponses) ListOperationsWithResponse(ctx context.Context, pa
 
 // GetOperationWithResponse Show the progress of an operation
 //
-// The cluster keeps the last 1,000 finished operations.
+// The cluster keeps the last 1,000 finished operations. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13212,7 +15232,7 @@ func (c *ClientWithResponses) GetOperationWithResponse(ctx context.Context, oper
 
 // CancelOperationWithResponse Cancel an operation
 //
-// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13225,9 +15245,39 @@ func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, o
 	return ParseCancelOperationResponse(rsp)
 }
 
+// CreateTokenWithBodyWithResponse Create a short-lived token for a browser or an end user
+//
+// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+func (c *ClientWithResponses) CreateTokenWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CreateTokenResponse, error) {
+	rsp, err := c.CreateTokenWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateTokenResponse(rsp)
+}
+
+// CreateTokenWithResponse Create a short-lived token for a browser or an end user
+//
+// Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
+func (c *ClientWithResponses) CreateTokenWithResponse(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTokenResponse, error) {
+	rsp, err := c.CreateToken(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCreateTokenResponse(rsp)
+}
+
 // ListTopicsWithResponse List topics, sorted by name
 //
-// Does not include the live state of the partitions.
+// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13242,7 +15292,7 @@ func (c *ClientWithResponses) ListTopicsWithResponse(ctx context.Context, params
 
 // DeleteTopicWithResponse Delete a topic and its records
 //
-// This cannot be undone. A later topic with the same name is a different topic.
+// This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13257,7 +15307,7 @@ func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic
 
 // GetTopicWithResponse Show a topic with the live state of its partitions
 //
-// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13272,7 +15322,7 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic st
 
 // AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13287,7 +15337,7 @@ func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context
 
 // AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13302,7 +15352,7 @@ func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWit
 
 // CreateTopicWithBodyWithResponse Create a topic
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13317,7 +15367,7 @@ func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Contex
 
 // CreateTopicWithResponse Create a topic
 //
-// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13332,7 +15382,7 @@ func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic
 
 // ProduceBatchWithBodyWithResponse Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13347,7 +15397,7 @@ func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Conte
 
 // ProduceBatchWithResponse Append up to 1,000 records
 //
-// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13362,7 +15412,7 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13377,7 +15427,7 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 
 // ListTopicGroupsWithResponse List the consumer groups of a topic
 //
-// Sorted by name.
+// Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13392,7 +15442,7 @@ func (c *ClientWithResponses) ListTopicGroupsWithResponse(ctx context.Context, t
 
 // DeleteGroupWithResponse Delete a consumer group and its positions
 //
-// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off.
+// The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13407,7 +15457,7 @@ func (c *ClientWithResponses) DeleteGroupWithResponse(ctx context.Context, topic
 
 // GetGroupWithResponse Show a consumer group with its lag, members and partitions
 //
-// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13422,7 +15472,7 @@ func (c *ClientWithResponses) GetGroupWithResponse(ctx context.Context, topic st
 
 // AlterGroupWithBodyWithResponse Pause or resume a consumer group, or change its settings
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13437,7 +15487,7 @@ func (c *ClientWithResponses) AlterGroupWithBodyWithResponse(ctx context.Context
 
 // AlterGroupWithApplicationMergePatchPlusJSONBodyWithResponse Pause or resume a consumer group, or change its settings
 //
-// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13452,7 +15502,7 @@ func (c *ClientWithResponses) AlterGroupWithApplicationMergePatchPlusJSONBodyWit
 
 // CreateGroupWithBodyWithResponse Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13467,7 +15517,7 @@ func (c *ClientWithResponses) CreateGroupWithBodyWithResponse(ctx context.Contex
 
 // CreateGroupWithResponse Create a consumer group
 //
-// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+// The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13482,7 +15532,7 @@ func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic
 
 // FetchRecordsWithResponse Settle the previous delivery and lease several records
 //
-// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13497,7 +15547,7 @@ func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topi
 
 // RemoveGroupMemberWithResponse Remove a member from an ordered group
 //
-// Its partitions go to the other members. A member that is still running can join again.
+// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13512,7 +15562,7 @@ func (c *ClientWithResponses) RemoveGroupMemberWithResponse(ctx context.Context,
 
 // FetchNextWithResponse Settle the previous record and lease the next one
 //
-// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off.
+// A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13527,7 +15577,7 @@ func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic s
 
 // ListParkedRecordsWithResponse List the records that have used up their attempts
 //
-// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13542,7 +15592,7 @@ func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context,
 
 // UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13557,7 +15607,7 @@ func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Cont
 
 // UnparkRecordsWithResponse Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13572,7 +15622,7 @@ func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, top
 
 // SeekGroupWithBodyWithResponse Move a consumer group to another position
 //
-// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13587,7 +15637,7 @@ func (c *ClientWithResponses) SeekGroupWithBodyWithResponse(ctx context.Context,
 
 // SeekGroupWithResponse Move a consumer group to another position
 //
-// Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+// Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13602,7 +15652,7 @@ func (c *ClientWithResponses) SeekGroupWithResponse(ctx context.Context, topic s
 
 // SettleDeliveryWithBodyWithResponse Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13617,7 +15667,7 @@ func (c *ClientWithResponses) SettleDeliveryWithBodyWithResponse(ctx context.Con
 
 // SettleDeliveryWithResponse Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13632,7 +15682,7 @@ func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, to
 
 // IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 //
-// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13647,7 +15697,7 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 
 // MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 //
-// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13662,7 +15712,7 @@ func (c *ClientWithResponses) MoveLeaderWithBodyWithResponse(ctx context.Context
 
 // MoveLeaderWithResponse Transfer the leadership of a partition
 //
-// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13677,7 +15727,7 @@ func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic 
 
 // GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 //
-// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13692,7 +15742,7 @@ func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic 
 
 // GetPaxosWithResponse Show the live Paxos state of a partition
 //
-// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+// Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13707,7 +15757,7 @@ func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic st
 
 // ReadPageWithResponse Read a page of records
 //
-// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13722,7 +15772,7 @@ func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic st
 
 // ReadRecordWithResponse Read the value of one record as it was produced
 //
-// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13737,7 +15787,7 @@ func (c *ClientWithResponses) ReadRecordWithResponse(ctx context.Context, topic 
 
 // MoveReplicasWithBodyWithResponse Move a partition to other brokers
 //
-// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13752,7 +15802,7 @@ func (c *ClientWithResponses) MoveReplicasWithBodyWithResponse(ctx context.Conte
 
 // MoveReplicasWithResponse Move a partition to other brokers
 //
-// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13767,7 +15817,7 @@ func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topi
 
 // TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13782,7 +15832,7 @@ func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Cont
 
 // TrimPartitionWithResponse Delete the oldest records of a partition
 //
-// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13797,7 +15847,7 @@ func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, top
 
 // ReadTopicWithResponse Read a page of records from all partitions
 //
-// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13812,7 +15862,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic s
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -13827,7 +15877,7 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 
 // StreamTopicWithResponse Read records as they arrive, one JSON object per line
 //
-// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -13838,6 +15888,21 @@ func (c *ClientWithResponses) StreamTopicWithResponse(ctx context.Context, topic
 		return nil, err
 	}
 	return ParseStreamTopicResponse(rsp)
+}
+
+// WhoAmIWithResponse Show the caller and its grants
+//
+// A request without credentials shows what anonymous callers may do.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
+func (c *ClientWithResponses) WhoAmIWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoAmIResponse, error) {
+	rsp, err := c.WhoAmI(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseWhoAmIResponse(rsp)
 }
 
 // ParseGetLiveResponse parses an HTTP response from a GetLiveWithResponse call
@@ -13951,6 +16016,13 @@ func ParseGetMetricsResponse(rsp *http.Response) (*GetMetricsResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14201,6 +16273,13 @@ func ParseListBrokersResponse(rsp *http.Response) (*ListBrokersResponse, error) 
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -14267,6 +16346,13 @@ func ParseRemoveBrokerResponse(rsp *http.Response) (*RemoveBrokerResponse, error
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14377,6 +16463,13 @@ func ParseGetBrokerResponse(rsp *http.Response) (*GetBrokerResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -14446,6 +16539,13 @@ func ParseUndrainBrokerResponse(rsp *http.Response) (*UndrainBrokerResponse, err
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14541,6 +16641,13 @@ func ParseDrainBrokerResponse(rsp *http.Response) (*DrainBrokerResponse, error) 
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14651,6 +16758,13 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -14713,6 +16827,13 @@ func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, err
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14802,6 +16923,13 @@ func ParseListGroupsResponse(rsp *http.Response) (*ListGroupsResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -14855,6 +16983,544 @@ func ParseListGroupsResponse(rsp *http.Response) (*ListGroupsResponse, error) {
 	return response, nil
 }
 
+// ParseListKeysResponse parses an HTTP response from a ListKeysWithResponse call
+func ParseListKeysResponse(rsp *http.Response) (*ListKeysResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListKeysResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest KeyList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ListKeysResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseCreateKeyResponse parses an HTTP response from a CreateKeyWithResponse call
+func ParseCreateKeyResponse(rsp *http.Response) (*CreateKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CreateKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest CreatedKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 201:
+		var headers CreateKeyResponse201Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers201 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRevokeKeyResponse parses an HTTP response from a RevokeKeyWithResponse call
+func ParseRevokeKeyResponse(rsp *http.Response) (*RevokeKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RevokeKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ChangedKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON412 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RevokeKeyResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetKeyResponse parses an HTTP response from a GetKeyWithResponse call
+func ParseGetKeyResponse(rsp *http.Response) (*GetKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Key
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetKeyResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAlterKeyResponse parses an HTTP response from a AlterKeyWithResponse call
+func ParseAlterKeyResponse(rsp *http.Response) (*AlterKeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AlterKeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ChangedKey
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON412 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers AlterKeyResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListOperationsResponse parses an HTTP response from a ListOperationsWithResponse call
 func ParseListOperationsResponse(rsp *http.Response) (*ListOperationsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -14882,6 +17548,13 @@ func ParseListOperationsResponse(rsp *http.Response) (*ListOperationsResponse, e
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -14949,6 +17622,13 @@ func ParseGetOperationResponse(rsp *http.Response) (*GetOperationResponse, error
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15038,6 +17718,13 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -15105,6 +17792,101 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 	return response, nil
 }
 
+// ParseCreateTokenResponse parses an HTTP response from a CreateTokenWithResponse call
+func ParseCreateTokenResponse(rsp *http.Response) (*CreateTokenResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CreateTokenResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Token
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 201:
+		var headers CreateTokenResponse201Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers201 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListTopicsResponse parses an HTTP response from a ListTopicsWithResponse call
 func ParseListTopicsResponse(rsp *http.Response) (*ListTopicsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -15132,6 +17914,13 @@ func ParseListTopicsResponse(rsp *http.Response) (*ListTopicsResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15195,6 +17984,13 @@ func ParseDeleteTopicResponse(rsp *http.Response) (*DeleteTopicResponse, error) 
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15298,6 +18094,13 @@ func ParseGetTopicResponse(rsp *http.Response) (*GetTopicResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -15392,6 +18195,13 @@ func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15536,6 +18346,13 @@ func ParseCreateTopicResponse(rsp *http.Response) (*CreateTopicResponse, error) 
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15686,6 +18503,13 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -15882,6 +18706,13 @@ func ParseFollowEventsResponse(rsp *http.Response) (*FollowEventsResponse, error
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -16008,6 +18839,13 @@ func ParseListTopicGroupsResponse(rsp *http.Response) (*ListTopicGroupsResponse,
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -16098,6 +18936,13 @@ func ParseDeleteGroupResponse(rsp *http.Response) (*DeleteGroupResponse, error) 
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -16201,6 +19046,13 @@ func ParseGetGroupResponse(rsp *http.Response) (*GetGroupResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -16302,6 +19154,13 @@ func ParseAlterGroupResponse(rsp *http.Response) (*AlterGroupResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -16439,6 +19298,13 @@ func ParseCreateGroupResponse(rsp *http.Response) (*CreateGroupResponse, error) 
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -16601,6 +19467,13 @@ func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -16734,6 +19607,13 @@ func ParseRemoveGroupMemberResponse(rsp *http.Response) (*RemoveGroupMemberRespo
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -16824,6 +19704,13 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -17056,6 +19943,13 @@ func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsRespo
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -17150,6 +20044,13 @@ func ParseUnparkRecordsResponse(rsp *http.Response) (*UnparkRecordsResponse, err
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -17259,6 +20160,13 @@ func ParseSeekGroupResponse(rsp *http.Response) (*SeekGroupResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -17390,6 +20298,13 @@ func ParseSettleDeliveryResponse(rsp *http.Response) (*SettleDeliveryResponse, e
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -17494,6 +20409,13 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -17656,6 +20578,13 @@ func ParseMoveLeaderResponse(rsp *http.Response) (*MoveLeaderResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -17774,6 +20703,13 @@ func ParseGetOffsetsResponse(rsp *http.Response) (*GetOffsetsResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -17894,6 +20830,13 @@ func ParseGetPaxosResponse(rsp *http.Response) (*GetPaxosResponse, error) {
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -17987,6 +20930,13 @@ func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -18160,6 +21110,13 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -18391,6 +21348,13 @@ func ParseMoveReplicasResponse(rsp *http.Response) (*MoveReplicasResponse, error
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -18521,6 +21485,13 @@ func ParseTrimPartitionResponse(rsp *http.Response) (*TrimPartitionResponse, err
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -18639,6 +21610,13 @@ func ParseReadTopicResponse(rsp *http.Response) (*ReadTopicResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -18775,6 +21753,13 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			return nil, err
 		}
 		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
@@ -18971,6 +21956,13 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 		}
 		response.ApplicationproblemJSON400 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
@@ -19064,6 +22056,87 @@ func ParseStreamTopicResponse(rsp *http.Response) (*StreamTopicResponse, error) 
 			headers.SynodBroker = value
 		}
 		response.Headers307 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseWhoAmIResponse parses an HTTP response from a WhoAmIWithResponse call
+func ParseWhoAmIResponse(rsp *http.Response) (*WhoAmIResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &WhoAmIResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Caller
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers WhoAmIResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

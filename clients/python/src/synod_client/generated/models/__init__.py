@@ -28,7 +28,10 @@ from .broker_lag import BrokerLag
 from .broker_list import BrokerList
 from .broker_membership import BrokerMembership
 from .broker_state import BrokerState
+from .caller import Caller
+from .changed_key import ChangedKey
 from .cluster import Cluster
+from .created_key import CreatedKey
 from .credit_frame import CreditFrame
 from .credit_frame_type import CreditFrameType
 from .end_frame import EndFrame
@@ -74,10 +77,16 @@ from .heartbeat_frame_type import HeartbeatFrameType
 from .ingest_records_acks import IngestRecordsAcks
 from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
+from .key import Key
+from .key_change import KeyChange
+from .key_list import KeyList
+from .key_spec import KeySpec
 from .leader_move import LeaderMove
 from .leased_record import LeasedRecord
 from .leased_record_headers import LeasedRecordHeaders
 from .leased_record_headers_base_64 import LeasedRecordHeadersBase64
+from .limits import Limits
+from .limits_change import LimitsChange
 from .offsets import Offsets
 from .operation import Operation
 from .operation_kind import OperationKind
@@ -165,6 +174,8 @@ from .subscribed_frame import SubscribedFrame
 from .subscribed_frame_type import SubscribedFrameType
 from .subscription_state import SubscriptionState
 from .subscription_state_credit_left import SubscriptionStateCreditLeft
+from .token import Token
+from .token_spec import TokenSpec
 from .topic import Topic
 from .topic_change import TopicChange
 from .topic_config import TopicConfig
@@ -220,7 +231,10 @@ __all__ = (
     "BrokerList",
     "BrokerMembership",
     "BrokerState",
+    "Caller",
+    "ChangedKey",
     "Cluster",
+    "CreatedKey",
     "CreditFrame",
     "CreditFrameType",
     "EndFrame",
@@ -266,10 +280,16 @@ __all__ = (
     "IngestRecordsAcks",
     "IngestRecordsReceipts",
     "IngestRecordsRedirect",
+    "Key",
+    "KeyChange",
+    "KeyList",
+    "KeySpec",
     "LeaderMove",
     "LeasedRecord",
     "LeasedRecordHeaders",
     "LeasedRecordHeadersBase64",
+    "Limits",
+    "LimitsChange",
     "Offsets",
     "Operation",
     "OperationKind",
@@ -357,6 +377,8 @@ __all__ = (
     "SubscribedFrameType",
     "SubscriptionState",
     "SubscriptionStateCreditLeft",
+    "Token",
+    "TokenSpec",
     "Topic",
     "TopicChange",
     "TopicConfig",

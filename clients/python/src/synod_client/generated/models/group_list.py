@@ -20,10 +20,13 @@ class GroupList:
     """
     Attributes:
         items (list[GroupSummary]):
+        incomplete (bool | Unset): `true` if groups may be missing from this page, because the brokers that store them
+            are unavailable.
         next_page_token (str | Unset): The `pageToken` for the next page. Omitted on the last page.
     """
 
     items: list[GroupSummary]
+    incomplete: bool | Unset = UNSET
     next_page_token: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -32,6 +35,8 @@ class GroupList:
         for items_item_data in self.items:
             items_item = items_item_data.to_dict()
             items.append(items_item)
+
+        incomplete = self.incomplete
 
         next_page_token = self.next_page_token
 
@@ -42,6 +47,8 @@ class GroupList:
                 "items": items,
             }
         )
+        if incomplete is not UNSET:
+            field_dict["incomplete"] = incomplete
         if next_page_token is not UNSET:
             field_dict["nextPageToken"] = next_page_token
 
@@ -59,10 +66,13 @@ class GroupList:
 
             items.append(items_item)
 
+        incomplete = d.pop("incomplete", UNSET)
+
         next_page_token = d.pop("nextPageToken", UNSET)
 
         group_list = cls(
             items=items,
+            incomplete=incomplete,
             next_page_token=next_page_token,
         )
 

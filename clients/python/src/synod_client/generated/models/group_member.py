@@ -14,17 +14,21 @@ class GroupMember:
     """
     Attributes:
         heard_ms (int): The time since the member’s lease was last renewed.
+        leased (int): Records that the member had received but not acknowledged, `heardMs` ago.
         member (str): The name of a member of an ordered group. Example: worker-1.
         partitions (list[int]): Empty for a standby member.
     """
 
     heard_ms: int
+    leased: int
     member: str
     partitions: list[int]
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
         heard_ms = self.heard_ms
+
+        leased = self.leased
 
         member = self.member
 
@@ -35,6 +39,7 @@ class GroupMember:
         field_dict.update(
             {
                 "heardMs": heard_ms,
+                "leased": leased,
                 "member": member,
                 "partitions": partitions,
             }
@@ -47,12 +52,15 @@ class GroupMember:
         d = dict(src_dict)
         heard_ms = d.pop("heardMs")
 
+        leased = d.pop("leased")
+
         member = d.pop("member")
 
         partitions = cast(list[int], d.pop("partitions"))
 
         group_member = cls(
             heard_ms=heard_ms,
+            leased=leased,
             member=member,
             partitions=partitions,
         )

@@ -20,7 +20,7 @@ T = TypeVar("T", bound="GroupPartition")
 class GroupPartition:
     """
     Attributes:
-        leased (int): Records that workers hold.
+        leased (int): Records that queue workers or HTTP workers hold. Members report theirs in `members`.
         next_offset (int): The offset at which the group continues.
         parked (int): Records that have used up their attempts.
         partition (int): The partition number, starting at 0.

@@ -30,6 +30,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -73,7 +78,7 @@ def sync_detailed(
     """Finish an upgrade
 
      Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded
-    afterwards.
+    afterwards. Needs `operate`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -99,7 +104,7 @@ def sync(
     """Finish an upgrade
 
      Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded
-    afterwards.
+    afterwards. Needs `operate`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -121,7 +126,7 @@ async def asyncio_detailed(
     """Finish an upgrade
 
      Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded
-    afterwards.
+    afterwards. Needs `operate`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -145,7 +150,7 @@ async def asyncio(
     """Finish an upgrade
 
      Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded
-    afterwards.
+    afterwards. Needs `operate`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -37,6 +37,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -70,7 +75,7 @@ def sync_detailed(
 ) -> Response[Broker | Problem]:
     """Show a broker
 
-     Returns one entry of the broker list.
+     Returns one entry of the broker list. Needs credentials, but no particular grant.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -101,7 +106,7 @@ def sync(
 ) -> Broker | Problem | None:
     """Show a broker
 
-     Returns one entry of the broker list.
+     Returns one entry of the broker list. Needs credentials, but no particular grant.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -127,7 +132,7 @@ async def asyncio_detailed(
 ) -> Response[Broker | Problem]:
     """Show a broker
 
-     Returns one entry of the broker list.
+     Returns one entry of the broker list. Needs credentials, but no particular grant.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -156,7 +161,7 @@ async def asyncio(
 ) -> Broker | Problem | None:
     """Show a broker
 
-     Returns one entry of the broker list.
+     Returns one entry of the broker list. Needs credentials, but no particular grant.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -32,6 +32,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -59,7 +64,7 @@ def sync_detailed(
 ) -> Response[Cluster | Problem]:
     """Show the cluster and its controller
 
-     Returns the view of the responding broker.
+     Returns the view of the responding broker. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -84,7 +89,7 @@ def sync(
 ) -> Cluster | Problem | None:
     """Show the cluster and its controller
 
-     Returns the view of the responding broker.
+     Returns the view of the responding broker. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -105,7 +110,7 @@ async def asyncio_detailed(
 ) -> Response[Cluster | Problem]:
     """Show the cluster and its controller
 
-     Returns the view of the responding broker.
+     Returns the view of the responding broker. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -128,7 +133,7 @@ async def asyncio(
 ) -> Cluster | Problem | None:
     """Show the cluster and its controller
 
-     Returns the view of the responding broker.
+     Returns the view of the responding broker. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -32,6 +32,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -59,7 +64,8 @@ def sync_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included.
+     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
+    particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -84,7 +90,8 @@ def sync(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included.
+     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
+    particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -105,7 +112,8 @@ async def asyncio_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included.
+     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
+    particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -128,7 +136,8 @@ async def asyncio(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included.
+     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
+    particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

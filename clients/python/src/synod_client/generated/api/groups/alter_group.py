@@ -51,6 +51,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -123,6 +128,7 @@ def sync_detailed(
     """Pause or resume a consumer group, or change its settings
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -163,6 +169,7 @@ def sync(
     """Pause or resume a consumer group, or change its settings
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -198,6 +205,7 @@ async def asyncio_detailed(
     """Pause or resume a consumer group, or change its settings
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -236,6 +244,7 @@ async def asyncio(
     """Pause or resume a consumer group, or change its settings
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

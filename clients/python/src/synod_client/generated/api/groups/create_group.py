@@ -54,6 +54,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -130,7 +135,7 @@ def sync_detailed(
     """Create a consumer group
 
      The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
-    and `from` are not compared.
+    and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -168,7 +173,7 @@ def sync(
     """Create a consumer group
 
      The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
-    and `from` are not compared.
+    and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -201,7 +206,7 @@ async def asyncio_detailed(
     """Create a consumer group
 
      The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
-    and `from` are not compared.
+    and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -237,7 +242,7 @@ async def asyncio(
     """Create a consumer group
 
      The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
-    and `from` are not compared.
+    and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -43,6 +43,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -99,7 +104,7 @@ def sync_detailed(
     """Delete a consumer group and its positions
 
      The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that
-    starts over creates the group again, unless `autoCreateGroups` is off.
+    starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -137,7 +142,7 @@ def sync(
     """Delete a consumer group and its positions
 
      The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that
-    starts over creates the group again, unless `autoCreateGroups` is off.
+    starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -170,7 +175,7 @@ async def asyncio_detailed(
     """Delete a consumer group and its positions
 
      The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that
-    starts over creates the group again, unless `autoCreateGroups` is off.
+    starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -206,7 +211,7 @@ async def asyncio(
     """Delete a consumer group and its positions
 
      The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that
-    starts over creates the group again, unless `autoCreateGroups` is off.
+    starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

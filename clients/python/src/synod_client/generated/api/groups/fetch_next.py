@@ -80,6 +80,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -149,7 +154,7 @@ def sync_detailed(
 
      A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or
     `failed`. A record that is not settled within its lease is delivered again. The first call creates
-    the group, unless `autoCreateGroups` is off.
+    the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -216,7 +221,7 @@ def sync(
 
      A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or
     `failed`. A record that is not settled within its lease is delivered again. The first call creates
-    the group, unless `autoCreateGroups` is off.
+    the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -278,7 +283,7 @@ async def asyncio_detailed(
 
      A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or
     `failed`. A record that is not settled within its lease is delivered again. The first call creates
-    the group, unless `autoCreateGroups` is off.
+    the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -343,7 +348,7 @@ async def asyncio(
 
      A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or
     `failed`. A record that is not settled within its lease is delivered again. The first call creates
-    the group, unless `autoCreateGroups` is off.
+    the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

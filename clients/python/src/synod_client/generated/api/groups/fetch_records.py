@@ -82,6 +82,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -152,7 +157,8 @@ def sync_detailed(
     """Settle the previous delivery and lease several records
 
      Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered
-    group, all records come from one partition, which no other worker gets until they are settled.
+    group, all records come from one partition, which no other worker gets until they are settled. Needs
+    `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -225,7 +231,8 @@ def sync(
     """Settle the previous delivery and lease several records
 
      Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered
-    group, all records come from one partition, which no other worker gets until they are settled.
+    group, all records come from one partition, which no other worker gets until they are settled. Needs
+    `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -293,7 +300,8 @@ async def asyncio_detailed(
     """Settle the previous delivery and lease several records
 
      Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered
-    group, all records come from one partition, which no other worker gets until they are settled.
+    group, all records come from one partition, which no other worker gets until they are settled. Needs
+    `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -364,7 +372,8 @@ async def asyncio(
     """Settle the previous delivery and lease several records
 
      Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered
-    group, all records come from one partition, which no other worker gets until they are settled.
+    group, all records come from one partition, which no other worker gets until they are settled. Needs
+    `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

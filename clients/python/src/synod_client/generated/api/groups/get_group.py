@@ -39,6 +39,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -88,7 +93,8 @@ def sync_detailed(
 ) -> Response[GroupStatus | Problem]:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
+    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -122,7 +128,8 @@ def sync(
 ) -> GroupStatus | Problem | None:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
+    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -151,7 +158,8 @@ async def asyncio_detailed(
 ) -> Response[GroupStatus | Problem]:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
+    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -183,7 +191,8 @@ async def asyncio(
 ) -> GroupStatus | Problem | None:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
+    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

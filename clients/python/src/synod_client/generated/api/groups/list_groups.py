@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -88,7 +93,8 @@ def sync_detailed(
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of all topics
 
-     Sorted by topic, then by name. `prefix` applies to the name of the group.
+     Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the
+    name of the group. Needs credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -125,7 +131,8 @@ def sync(
 ) -> GroupList | Problem | None:
     """List the consumer groups of all topics
 
-     Sorted by topic, then by name. `prefix` applies to the name of the group.
+     Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the
+    name of the group. Needs credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -157,7 +164,8 @@ async def asyncio_detailed(
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of all topics
 
-     Sorted by topic, then by name. `prefix` applies to the name of the group.
+     Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the
+    name of the group. Needs credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -192,7 +200,8 @@ async def asyncio(
 ) -> GroupList | Problem | None:
     """List the consumer groups of all topics
 
-     Sorted by topic, then by name. `prefix` applies to the name of the group.
+     Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the
+    name of the group. Needs credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.

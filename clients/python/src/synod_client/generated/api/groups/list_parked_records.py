@@ -51,6 +51,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -102,7 +107,8 @@ def sync_detailed(
 ) -> Response[ParkedRecordList | Problem]:
     """List the records that have used up their attempts
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
+    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -142,7 +148,8 @@ def sync(
 ) -> ParkedRecordList | Problem | None:
     """List the records that have used up their attempts
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
+    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -177,7 +184,8 @@ async def asyncio_detailed(
 ) -> Response[ParkedRecordList | Problem]:
     """List the records that have used up their attempts
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
+    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -215,7 +223,8 @@ async def asyncio(
 ) -> ParkedRecordList | Problem | None:
     """List the records that have used up their attempts
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
+    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -52,6 +52,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -103,7 +108,8 @@ def sync_detailed(
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of a topic
 
-     Sorted by name.
+     Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or
+    `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -143,7 +149,8 @@ def sync(
 ) -> GroupList | Problem | None:
     """List the consumer groups of a topic
 
-     Sorted by name.
+     Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or
+    `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -178,7 +185,8 @@ async def asyncio_detailed(
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of a topic
 
-     Sorted by name.
+     Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or
+    `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -216,7 +224,8 @@ async def asyncio(
 ) -> GroupList | Problem | None:
     """List the consumer groups of a topic
 
-     Sorted by name.
+     Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or
+    `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -39,6 +39,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -89,7 +94,8 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Remove a member from an ordered group
 
-     Its partitions go to the other members. A member that is still running can join again.
+     Its partitions go to the other members. A member that is still running can join again. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -126,7 +132,8 @@ def sync(
 ) -> Any | Problem | None:
     """Remove a member from an ordered group
 
-     Its partitions go to the other members. A member that is still running can join again.
+     Its partitions go to the other members. A member that is still running can join again. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -158,7 +165,8 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Remove a member from an ordered group
 
-     Its partitions go to the other members. A member that is still running can join again.
+     Its partitions go to the other members. A member that is still running can join again. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -193,7 +201,8 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Remove a member from an ordered group
 
-     Its partitions go to the other members. A member that is still running can join again.
+     Its partitions go to the other members. A member that is still running can join again. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

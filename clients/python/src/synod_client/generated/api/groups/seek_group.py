@@ -51,6 +51,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -122,8 +127,9 @@ def sync_detailed(
 ) -> Response[GroupSeekResult | Problem]:
     """Move a consumer group to another position
 
-     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
-    parked records of the partitions that it moves.
+     Skips records, or delivers them again. Workers can keep running. All records from the new position
+    on start again at attempt 1. Parked records before it stay parked. Retries before it continue,
+    unless the seek moves forward. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -163,8 +169,9 @@ def sync(
 ) -> GroupSeekResult | Problem | None:
     """Move a consumer group to another position
 
-     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
-    parked records of the partitions that it moves.
+     Skips records, or delivers them again. Workers can keep running. All records from the new position
+    on start again at attempt 1. Parked records before it stay parked. Retries before it continue,
+    unless the seek moves forward. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -199,8 +206,9 @@ async def asyncio_detailed(
 ) -> Response[GroupSeekResult | Problem]:
     """Move a consumer group to another position
 
-     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
-    parked records of the partitions that it moves.
+     Skips records, or delivers them again. Workers can keep running. All records from the new position
+    on start again at attempt 1. Parked records before it stay parked. Retries before it continue,
+    unless the seek moves forward. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -238,8 +246,9 @@ async def asyncio(
 ) -> GroupSeekResult | Problem | None:
     """Move a consumer group to another position
 
-     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
-    parked records of the partitions that it moves.
+     Skips records, or delivers them again. Workers can keep running. All records from the new position
+    on start again at attempt 1. Parked records before it stay parked. Retries before it continue,
+    unless the seek moves forward. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

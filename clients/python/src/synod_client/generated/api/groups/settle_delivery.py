@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -110,7 +115,7 @@ def sync_detailed(
 
      `done` still counts after the lease has expired, unless another worker has received the record. In
     an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB.
+    KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -149,7 +154,7 @@ def sync(
 
      `done` still counts after the lease has expired, unless another worker has received the record. In
     an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB.
+    KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -183,7 +188,7 @@ async def asyncio_detailed(
 
      `done` still counts after the lease has expired, unless another worker has received the record. In
     an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB.
+    KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -220,7 +225,7 @@ async def asyncio(
 
      `done` still counts after the lease has expired, unless another worker has received the record. In
     an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB.
+    KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

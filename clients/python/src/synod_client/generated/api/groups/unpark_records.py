@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -109,7 +114,7 @@ def sync_detailed(
     """Replay or dismiss parked records
 
      Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order.
+    arrive out of order. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -147,7 +152,7 @@ def sync(
     """Replay or dismiss parked records
 
      Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order.
+    arrive out of order. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -180,7 +185,7 @@ async def asyncio_detailed(
     """Replay or dismiss parked records
 
      Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order.
+    arrive out of order. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -216,7 +221,7 @@ async def asyncio(
     """Replay or dismiss parked records
 
      Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order.
+    arrive out of order. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

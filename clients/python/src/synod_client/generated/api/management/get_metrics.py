@@ -30,6 +30,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -57,7 +62,7 @@ def sync_detailed(
 ) -> Response[Problem | str]:
     """Show metrics in the Prometheus text format
 
-     Returns the counters, gauges and histograms of this broker only.
+     Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -82,7 +87,7 @@ def sync(
 ) -> Problem | str | None:
     """Show metrics in the Prometheus text format
 
-     Returns the counters, gauges and histograms of this broker only.
+     Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -103,7 +108,7 @@ async def asyncio_detailed(
 ) -> Response[Problem | str]:
     """Show metrics in the Prometheus text format
 
-     Returns the counters, gauges and histograms of this broker only.
+     Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -126,7 +131,7 @@ async def asyncio(
 ) -> Problem | str | None:
     """Show metrics in the Prometheus text format
 
-     Returns the counters, gauges and histograms of this broker only.
+     Returns the counters, gauges and histograms of this broker only. Needs `observe`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

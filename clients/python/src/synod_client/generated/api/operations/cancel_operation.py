@@ -37,6 +37,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -87,7 +92,7 @@ def sync_detailed(
 
      Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
     reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
-    drained or removed can receive replicas again.
+    drained or removed can receive replicas again. Needs `operate`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -120,7 +125,7 @@ def sync(
 
      Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
     reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
-    drained or removed can receive replicas again.
+    drained or removed can receive replicas again. Needs `operate`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -148,7 +153,7 @@ async def asyncio_detailed(
 
      Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
     reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
-    drained or removed can receive replicas again.
+    drained or removed can receive replicas again. Needs `operate`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -179,7 +184,7 @@ async def asyncio(
 
      Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
     reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
-    drained or removed can receive replicas again.
+    drained or removed can receive replicas again. Needs `operate`.
 
     Args:
         operation (str): The id of an operation. Example: op7.

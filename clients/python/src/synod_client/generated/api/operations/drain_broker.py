@@ -37,6 +37,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -91,7 +96,8 @@ def sync_detailed(
     """Move all replicas off a broker
 
      The broker remains a member but receives no new replicas. You can then shut it down permanently or
-    return it to service. The request is rejected if the other brokers cannot take its replicas.
+    return it to service. The request is rejected if the other brokers cannot take its replicas. Needs
+    `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -123,7 +129,8 @@ def sync(
     """Move all replicas off a broker
 
      The broker remains a member but receives no new replicas. You can then shut it down permanently or
-    return it to service. The request is rejected if the other brokers cannot take its replicas.
+    return it to service. The request is rejected if the other brokers cannot take its replicas. Needs
+    `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -150,7 +157,8 @@ async def asyncio_detailed(
     """Move all replicas off a broker
 
      The broker remains a member but receives no new replicas. You can then shut it down permanently or
-    return it to service. The request is rejected if the other brokers cannot take its replicas.
+    return it to service. The request is rejected if the other brokers cannot take its replicas. Needs
+    `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -180,7 +188,8 @@ async def asyncio(
     """Move all replicas off a broker
 
      The broker remains a member but receives no new replicas. You can then shut it down permanently or
-    return it to service. The request is rejected if the other brokers cannot take its replicas.
+    return it to service. The request is rejected if the other brokers cannot take its replicas. Needs
+    `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -37,6 +37,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -80,7 +85,7 @@ def sync_detailed(
 ) -> Response[Operation | Problem]:
     """Show the progress of an operation
 
-     The cluster keeps the last 1,000 finished operations.
+     The cluster keeps the last 1,000 finished operations. Needs `observe`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -111,7 +116,7 @@ def sync(
 ) -> Operation | Problem | None:
     """Show the progress of an operation
 
-     The cluster keeps the last 1,000 finished operations.
+     The cluster keeps the last 1,000 finished operations. Needs `observe`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -137,7 +142,7 @@ async def asyncio_detailed(
 ) -> Response[Operation | Problem]:
     """Show the progress of an operation
 
-     The cluster keeps the last 1,000 finished operations.
+     The cluster keeps the last 1,000 finished operations. Needs `observe`.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -166,7 +171,7 @@ async def asyncio(
 ) -> Operation | Problem | None:
     """Show the progress of an operation
 
-     The cluster keeps the last 1,000 finished operations.
+     The cluster keeps the last 1,000 finished operations. Needs `observe`.
 
     Args:
         operation (str): The id of an operation. Example: op7.

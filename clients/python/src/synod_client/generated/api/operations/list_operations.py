@@ -42,6 +42,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -71,6 +76,7 @@ def sync_detailed(
     """List running and recent operations
 
      Operations are long-running changes. Lists those that the responding broker knows, newest first.
+    Needs `observe`.
 
     Args:
         limit (int | Unset): The maximum number of items. Default: 100.
@@ -102,6 +108,7 @@ def sync(
     """List running and recent operations
 
      Operations are long-running changes. Lists those that the responding broker knows, newest first.
+    Needs `observe`.
 
     Args:
         limit (int | Unset): The maximum number of items. Default: 100.
@@ -128,6 +135,7 @@ async def asyncio_detailed(
     """List running and recent operations
 
      Operations are long-running changes. Lists those that the responding broker knows, newest first.
+    Needs `observe`.
 
     Args:
         limit (int | Unset): The maximum number of items. Default: 100.
@@ -157,6 +165,7 @@ async def asyncio(
     """List running and recent operations
 
      Operations are long-running changes. Lists those that the responding broker knows, newest first.
+    Needs `observe`.
 
     Args:
         limit (int | Unset): The maximum number of items. Default: 100.

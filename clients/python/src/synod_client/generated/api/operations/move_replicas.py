@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -120,7 +125,7 @@ def sync_detailed(
 
      The new replicas first copy the partition as learners. Then they all become voters in one step, and
     the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
-    a different order only changes the preferred leader.
+    a different order only changes the preferred leader. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -159,7 +164,7 @@ def sync(
 
      The new replicas first copy the partition as learners. Then they all become voters in one step, and
     the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
-    a different order only changes the preferred leader.
+    a different order only changes the preferred leader. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -193,7 +198,7 @@ async def asyncio_detailed(
 
      The new replicas first copy the partition as learners. Then they all become voters in one step, and
     the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
-    a different order only changes the preferred leader.
+    a different order only changes the preferred leader. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -230,7 +235,7 @@ async def asyncio(
 
      The new replicas first copy the partition as learners. Then they all become voters in one step, and
     the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
-    a different order only changes the preferred leader.
+    a different order only changes the preferred leader. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -51,6 +51,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -107,7 +112,7 @@ def sync_detailed(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas.
+    If no spare broker exists, they keep fewer replicas. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -143,7 +148,7 @@ def sync(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas.
+    If no spare broker exists, they keep fewer replicas. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -174,7 +179,7 @@ async def asyncio_detailed(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas.
+    If no spare broker exists, they keep fewer replicas. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -208,7 +213,7 @@ async def asyncio(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas.
+    If no spare broker exists, they keep fewer replicas. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -35,6 +35,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -83,7 +88,7 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Return a drained broker to service
 
-     Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -114,7 +119,7 @@ def sync(
 ) -> Any | Problem | None:
     """Return a drained broker to service
 
-     Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -140,7 +145,7 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Return a drained broker to service
 
-     Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -169,7 +174,7 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Return a drained broker to service
 
-     Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.

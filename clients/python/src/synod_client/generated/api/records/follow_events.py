@@ -79,6 +79,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -145,7 +150,7 @@ def sync_detailed(
     trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
     with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
     topic is always reported that way, with status 200, because any other status stops an EventSource
-    permanently.
+    permanently. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -215,7 +220,7 @@ def sync(
     trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
     with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
     topic is always reported that way, with status 200, because any other status stops an EventSource
-    permanently.
+    permanently. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -280,7 +285,7 @@ async def asyncio_detailed(
     trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
     with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
     topic is always reported that way, with status 200, because any other status stops an EventSource
-    permanently.
+    permanently. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -348,7 +353,7 @@ async def asyncio(
     trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
     with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
     topic is always reported that way, with status 200, because any other status stops an EventSource
-    permanently.
+    permanently. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

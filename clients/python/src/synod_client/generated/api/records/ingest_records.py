@@ -94,6 +94,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -189,7 +194,7 @@ def sync_detailed(
     the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
     lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
     lines return their receipts, new lines are stored, and a changed line ends the ingest with
-    `idempotency-key-reused`.
+    `idempotency-key-reused`. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -267,7 +272,7 @@ def sync(
     the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
     lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
     lines return their receipts, new lines are stored, and a changed line ends the ingest with
-    `idempotency-key-reused`.
+    `idempotency-key-reused`. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -340,7 +345,7 @@ async def asyncio_detailed(
     the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
     lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
     lines return their receipts, new lines are stored, and a changed line ends the ingest with
-    `idempotency-key-reused`.
+    `idempotency-key-reused`. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -416,7 +421,7 @@ async def asyncio(
     the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
     lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
     lines return their receipts, new lines are stored, and a changed line ends the ingest with
-    `idempotency-key-reused`.
+    `idempotency-key-reused`. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

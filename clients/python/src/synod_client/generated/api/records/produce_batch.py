@@ -99,6 +99,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -187,7 +192,8 @@ def sync_detailed(
     """Append up to 1,000 records
 
      The records for each partition are stored atomically. If only some partitions succeed, the response
-    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs
+    `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -255,7 +261,8 @@ def sync(
     """Append up to 1,000 records
 
      The records for each partition are stored atomically. If only some partitions succeed, the response
-    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs
+    `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -318,7 +325,8 @@ async def asyncio_detailed(
     """Append up to 1,000 records
 
      The records for each partition are stored atomically. If only some partitions succeed, the response
-    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs
+    `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -384,7 +392,8 @@ async def asyncio(
     """Append up to 1,000 records
 
      The records for each partition are stored atomically. If only some partitions succeed, the response
-    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs
+    `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -114,6 +114,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -209,7 +214,7 @@ def sync_detailed(
      Accepts any bytes and stores the content type with the record. A body with a JSON content type must
     be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
     named `Record-Header-<name>` become record headers. The broker responds once a majority has the
-    record on disk.
+    record on disk. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -297,7 +302,7 @@ def sync(
      Accepts any bytes and stores the content type with the record. A body with a JSON content type must
     be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
     named `Record-Header-<name>` become record headers. The broker responds once a majority has the
-    record on disk.
+    record on disk. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -380,7 +385,7 @@ async def asyncio_detailed(
      Accepts any bytes and stores the content type with the record. A body with a JSON content type must
     be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
     named `Record-Header-<name>` become record headers. The broker responds once a majority has the
-    record on disk.
+    record on disk. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -466,7 +471,7 @@ async def asyncio(
      Accepts any bytes and stores the content type with the record. A body with a JSON content type must
     be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
     named `Record-Header-<name>` become record headers. The broker responds once a majority has the
-    record on disk.
+    record on disk. Needs `produce:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

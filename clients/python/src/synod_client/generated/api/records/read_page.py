@@ -93,6 +93,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -157,7 +162,7 @@ def sync_detailed(
     """Read a page of records
 
      Returns only committed records. A start position that was trimmed or does not exist yet is an error:
-    the broker never starts somewhere else.
+    the broker never starts somewhere else. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -234,7 +239,7 @@ def sync(
     """Read a page of records
 
      Returns only committed records. A start position that was trimmed or does not exist yet is an error:
-    the broker never starts somewhere else.
+    the broker never starts somewhere else. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -306,7 +311,7 @@ async def asyncio_detailed(
     """Read a page of records
 
      Returns only committed records. A start position that was trimmed or does not exist yet is an error:
-    the broker never starts somewhere else.
+    the broker never starts somewhere else. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -381,7 +386,7 @@ async def asyncio(
     """Read a page of records
 
      Returns only committed records. A start position that was trimmed or does not exist yet is an error:
-    the broker never starts somewhere else.
+    the broker never starts somewhere else. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

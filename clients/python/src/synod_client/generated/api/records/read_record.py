@@ -84,6 +84,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -144,6 +149,7 @@ def sync_detailed(
     """Read the value of one record as it was produced
 
      The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -201,6 +207,7 @@ def sync(
     """Read the value of one record as it was produced
 
      The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -253,6 +260,7 @@ async def asyncio_detailed(
     """Read the value of one record as it was produced
 
      The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -308,6 +316,7 @@ async def asyncio(
     """Read the value of one record as it was produced
 
      The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

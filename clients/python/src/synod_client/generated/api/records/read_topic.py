@@ -83,6 +83,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -145,7 +150,7 @@ def sync_detailed(
     """Read a page of records from all partitions
 
      Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
-    the returned cursor to get the next page.
+    the returned cursor to get the next page. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -214,7 +219,7 @@ def sync(
     """Read a page of records from all partitions
 
      Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
-    the returned cursor to get the next page.
+    the returned cursor to get the next page. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -278,7 +283,7 @@ async def asyncio_detailed(
     """Read a page of records from all partitions
 
      Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
-    the returned cursor to get the next page.
+    the returned cursor to get the next page. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -345,7 +350,7 @@ async def asyncio(
     """Read a page of records from all partitions
 
      Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
-    the returned cursor to get the next page.
+    the returned cursor to get the next page. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

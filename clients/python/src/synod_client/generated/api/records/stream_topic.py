@@ -80,6 +80,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -141,6 +146,7 @@ def sync_detailed(
 
      Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
     stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -203,6 +209,7 @@ def sync(
 
      Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
     stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -260,6 +267,7 @@ async def asyncio_detailed(
 
      Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
     stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -320,6 +328,7 @@ async def asyncio(
 
      Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
     stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
+    Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

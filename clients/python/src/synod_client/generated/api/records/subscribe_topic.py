@@ -100,6 +100,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -176,7 +181,7 @@ def sync_detailed(
 
      A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
     subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
-    problem.
+    problem. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -256,7 +261,7 @@ def sync(
 
      A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
     subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
-    problem.
+    problem. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -331,7 +336,7 @@ async def asyncio_detailed(
 
      A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
     subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
-    problem.
+    problem. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -409,7 +414,7 @@ async def asyncio(
 
      A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
     subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
-    problem.
+    problem. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -49,6 +49,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -125,6 +130,7 @@ def sync_detailed(
     """Change a topic’s settings or add partitions
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -163,6 +169,7 @@ def sync(
     """Change a topic’s settings or add partitions
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -196,6 +203,7 @@ async def asyncio_detailed(
     """Change a topic’s settings or add partitions
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -232,6 +240,7 @@ async def asyncio(
     """Change a topic’s settings or add partitions
 
      A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+    Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -52,6 +52,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -111,7 +116,8 @@ def sync_detailed(
 ) -> Response[Problem | Topic]:
     """Create a topic
 
-     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -145,7 +151,8 @@ def sync(
 ) -> Problem | Topic | None:
     """Create a topic
 
-     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -174,7 +181,8 @@ async def asyncio_detailed(
 ) -> Response[Problem | Topic]:
     """Create a topic
 
-     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -206,7 +214,8 @@ async def asyncio(
 ) -> Problem | Topic | None:
     """Create a topic
 
-     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

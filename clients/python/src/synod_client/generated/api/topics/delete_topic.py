@@ -41,6 +41,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -95,7 +100,8 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Delete a topic and its records
 
-     This cannot be undone. A later topic with the same name is a different topic.
+     This cannot be undone. A later topic with the same name is a different topic. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -130,7 +136,8 @@ def sync(
 ) -> Any | Problem | None:
     """Delete a topic and its records
 
-     This cannot be undone. A later topic with the same name is a different topic.
+     This cannot be undone. A later topic with the same name is a different topic. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -160,7 +167,8 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Delete a topic and its records
 
-     This cannot be undone. A later topic with the same name is a different topic.
+     This cannot be undone. A later topic with the same name is a different topic. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -193,7 +201,8 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Delete a topic and its records
 
-     This cannot be undone. A later topic with the same name is a different topic.
+     This cannot be undone. A later topic with the same name is a different topic. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

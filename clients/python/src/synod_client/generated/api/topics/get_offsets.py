@@ -68,6 +68,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -121,7 +126,7 @@ def sync_detailed(
     """Show the offset range of a partition, and resolve a position
 
      Both ends can change at any time. A replica responds with the offsets that it knows are committed,
-    unless `linearizable` is set.
+    unless `linearizable` is set. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -170,7 +175,7 @@ def sync(
     """Show the offset range of a partition, and resolve a position
 
      Both ends can change at any time. A replica responds with the offsets that it knows are committed,
-    unless `linearizable` is set.
+    unless `linearizable` is set. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -214,7 +219,7 @@ async def asyncio_detailed(
     """Show the offset range of a partition, and resolve a position
 
      Both ends can change at any time. A replica responds with the offsets that it knows are committed,
-    unless `linearizable` is set.
+    unless `linearizable` is set. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -261,7 +266,7 @@ async def asyncio(
     """Show the offset range of a partition, and resolve a position
 
      Both ends can change at any time. A replica responds with the offsets that it knows are committed,
-    unless `linearizable` is set.
+    unless `linearizable` is set. Needs `read:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -39,6 +39,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -83,7 +88,8 @@ def sync_detailed(
 ) -> Response[Paxos | Problem]:
     """Show the live Paxos state of a partition
 
-     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs
+    `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -117,7 +123,8 @@ def sync(
 ) -> Paxos | Problem | None:
     """Show the live Paxos state of a partition
 
-     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs
+    `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -146,7 +153,8 @@ async def asyncio_detailed(
 ) -> Response[Paxos | Problem]:
     """Show the live Paxos state of a partition
 
-     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs
+    `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -178,7 +186,8 @@ async def asyncio(
 ) -> Paxos | Problem | None:
     """Show the live Paxos state of a partition
 
-     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs
+    `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -51,6 +51,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -96,7 +101,8 @@ def sync_detailed(
     """Show a topic with the live state of its partitions
 
      The partition leaders report the live state; values that do not arrive in time are omitted. The
-    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs
+    `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -133,7 +139,8 @@ def sync(
     """Show a topic with the live state of its partitions
 
      The partition leaders report the live state; values that do not arrive in time are omitted. The
-    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs
+    `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -165,7 +172,8 @@ async def asyncio_detailed(
     """Show a topic with the live state of its partitions
 
      The partition leaders report the live state; values that do not arrive in time are omitted. The
-    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs
+    `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -200,7 +208,8 @@ async def asyncio(
     """Show a topic with the live state of its partitions
 
      The partition leaders report the live state; values that do not arrive in time are omitted. The
-    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs
+    `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

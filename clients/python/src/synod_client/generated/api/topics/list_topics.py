@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -78,7 +83,8 @@ def sync_detailed(
 ) -> Response[Problem | TopicList]:
     """List topics, sorted by name
 
-     Does not include the live state of the partitions.
+     Lists only the topics that the caller may see, without the live state of their partitions. Needs
+    credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -115,7 +121,8 @@ def sync(
 ) -> Problem | TopicList | None:
     """List topics, sorted by name
 
-     Does not include the live state of the partitions.
+     Lists only the topics that the caller may see, without the live state of their partitions. Needs
+    credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -147,7 +154,8 @@ async def asyncio_detailed(
 ) -> Response[Problem | TopicList]:
     """List topics, sorted by name
 
-     Does not include the live state of the partitions.
+     Lists only the topics that the caller may see, without the live state of their partitions. Needs
+    credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
@@ -182,7 +190,8 @@ async def asyncio(
 ) -> Problem | TopicList | None:
     """List topics, sorted by name
 
-     Does not include the live state of the partitions.
+     Lists only the topics that the caller may see, without the live state of their partitions. Needs
+    credentials, but no particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.

@@ -47,6 +47,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -114,7 +119,7 @@ def sync_detailed(
 
      Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
     instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
-    sync or shutting down.
+    sync or shutting down. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -153,7 +158,7 @@ def sync(
 
      Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
     instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
-    sync or shutting down.
+    sync or shutting down. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -187,7 +192,7 @@ async def asyncio_detailed(
 
      Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
     instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
-    sync or shutting down.
+    sync or shutting down. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -224,7 +229,7 @@ async def asyncio(
 
      Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
     instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
-    sync or shutting down.
+    sync or shutting down. Needs `operate`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -48,6 +48,11 @@ def _parse_response(
 
         return response_400
 
+    if response.status_code == 401:
+        response_401 = Problem.from_dict(response.json())
+
+        return response_401
+
     if response.status_code == 403:
         response_403 = Problem.from_dict(response.json())
 
@@ -116,7 +121,7 @@ def sync_detailed(
      Makes the records below the offset unreadable on all brokers. The remaining records keep their
     offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
     background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
-    the log.
+    the log. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -156,7 +161,7 @@ def sync(
      Makes the records below the offset unreadable on all brokers. The remaining records keep their
     offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
     background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
-    the log.
+    the log. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -191,7 +196,7 @@ async def asyncio_detailed(
      Makes the records below the offset unreadable on all brokers. The remaining records keep their
     offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
     background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
-    the log.
+    the log. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -229,7 +234,7 @@ async def asyncio(
      Makes the records below the offset unreadable on all brokers. The remaining records keep their
     offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
     background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
-    the log.
+    the log. Needs `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -116,7 +116,10 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Broker.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerLag.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerList.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Caller.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Cluster.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreatedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreditFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EndFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ErrorFrame.CustomTypeAdapterFactory());
@@ -138,8 +141,14 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSummary.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Health.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HeartbeatFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Key.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeyChange.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeyList.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeySpec.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeaderMove.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeasedRecord.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Limits.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LimitsChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Offsets.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Operation.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.OperationList.CustomTypeAdapterFactory());
@@ -181,6 +190,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SubscribedFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SubscriptionState.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SubscriptionStateCreditLeft.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Token.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TokenSpec.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Topic.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicConfig.CustomTypeAdapterFactory());

@@ -86,7 +86,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The cluster uses that level. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -133,7 +134,7 @@ public class ClusterApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -145,7 +146,7 @@ public class ClusterApi {
 
     /**
      * Finish an upgrade
-     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs &#x60;operate&#x60;.
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
@@ -153,7 +154,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The cluster uses that level. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -166,7 +168,7 @@ public class ClusterApi {
 
     /**
      * Finish an upgrade
-     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs &#x60;operate&#x60;.
      * @return ApiResponse&lt;Void&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -175,7 +177,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The cluster uses that level. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -189,7 +192,7 @@ public class ClusterApi {
 
     /**
      * Finish an upgrade (asynchronously)
-     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+     * Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs &#x60;operate&#x60;.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -199,7 +202,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The cluster uses that level. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -224,7 +228,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The broker. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -271,7 +276,7 @@ public class ClusterApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -288,7 +293,7 @@ public class ClusterApi {
 
     /**
      * Show a broker
-     * Returns one entry of the broker list.
+     * Returns one entry of the broker list. Needs credentials, but no particular grant.
      * @param broker The id of a broker. (required)
      * @return Broker
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -298,7 +303,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The broker. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -310,7 +316,7 @@ public class ClusterApi {
 
     /**
      * Show a broker
-     * Returns one entry of the broker list.
+     * Returns one entry of the broker list. Needs credentials, but no particular grant.
      * @param broker The id of a broker. (required)
      * @return ApiResponse&lt;Broker&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -320,7 +326,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The broker. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -333,7 +340,7 @@ public class ClusterApi {
 
     /**
      * Show a broker (asynchronously)
-     * Returns one entry of the broker list.
+     * Returns one entry of the broker list. Needs credentials, but no particular grant.
      * @param broker The id of a broker. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -344,7 +351,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The broker. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -367,7 +375,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The cluster. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -412,7 +421,7 @@ public class ClusterApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -424,7 +433,7 @@ public class ClusterApi {
 
     /**
      * Show the cluster and its controller
-     * Returns the view of the responding broker.
+     * Returns the view of the responding broker. Needs credentials, but no particular grant.
      * @return Cluster
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -433,7 +442,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The cluster. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -444,7 +454,7 @@ public class ClusterApi {
 
     /**
      * Show the cluster and its controller
-     * Returns the view of the responding broker.
+     * Returns the view of the responding broker. Needs credentials, but no particular grant.
      * @return ApiResponse&lt;Cluster&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -453,7 +463,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The cluster. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -465,7 +476,7 @@ public class ClusterApi {
 
     /**
      * Show the cluster and its controller (asynchronously)
-     * Returns the view of the responding broker.
+     * Returns the view of the responding broker. Needs credentials, but no particular grant.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -475,7 +486,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The cluster. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -497,7 +509,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The brokers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -542,7 +555,7 @@ public class ClusterApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -554,7 +567,7 @@ public class ClusterApi {
 
     /**
      * List the brokers
-     * Lists all members, sorted by id. Removed brokers are not included.
+     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
      * @return BrokerList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -563,7 +576,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The brokers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -574,7 +588,7 @@ public class ClusterApi {
 
     /**
      * List the brokers
-     * Lists all members, sorted by id. Removed brokers are not included.
+     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
      * @return ApiResponse&lt;BrokerList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -583,7 +597,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The brokers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -595,7 +610,7 @@ public class ClusterApi {
 
     /**
      * List the brokers (asynchronously)
-     * Lists all members, sorted by id. Removed brokers are not included.
+     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -605,7 +620,8 @@ public class ClusterApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The brokers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */

@@ -100,7 +100,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -161,7 +162,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "PATCH", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -188,7 +189,7 @@ public class GroupsApi {
 
     /**
      * Pause or resume a consumer group, or change its settings
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupChange  (required)
@@ -201,7 +202,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -220,7 +222,7 @@ public class GroupsApi {
 
     /**
      * Pause or resume a consumer group, or change its settings
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupChange  (required)
@@ -233,7 +235,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -253,7 +256,7 @@ public class GroupsApi {
 
     /**
      * Pause or resume a consumer group, or change its settings (asynchronously)
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupChange  (required)
@@ -267,7 +270,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -301,7 +305,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> A matching group already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -358,7 +363,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "PUT", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -380,7 +385,7 @@ public class GroupsApi {
 
     /**
      * Create a consumer group
-     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared.
+     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSpec  (optional)
@@ -393,7 +398,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> A matching group already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -413,7 +419,7 @@ public class GroupsApi {
 
     /**
      * Create a consumer group
-     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared.
+     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSpec  (optional)
@@ -426,7 +432,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> A matching group already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -447,7 +454,7 @@ public class GroupsApi {
 
     /**
      * Create a consumer group (asynchronously)
-     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared.
+     * The default mode is &#x60;ordered&#x60;. Does nothing if the group exists and matches the body. Omitted fields and &#x60;from&#x60; are not compared. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSpec  (optional)
@@ -461,7 +468,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> A matching group already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -495,7 +503,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -551,7 +560,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -573,7 +582,7 @@ public class GroupsApi {
 
     /**
      * Delete a consumer group and its positions
-     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off.
+     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param ifMatch Apply the request only if the group still has this ETag. (optional)
@@ -584,7 +593,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -599,7 +609,7 @@ public class GroupsApi {
 
     /**
      * Delete a consumer group and its positions
-     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off.
+     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param ifMatch Apply the request only if the group still has this ETag. (optional)
@@ -611,7 +621,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -627,7 +638,7 @@ public class GroupsApi {
 
     /**
      * Delete a consumer group and its positions (asynchronously)
-     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off.
+     * The topic keeps its records. Running workers get &#x60;group-not-found&#x60;. Stop them first: a worker that starts over creates the group again, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param ifMatch Apply the request only if the group still has this ETag. (optional)
@@ -640,7 +651,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -677,7 +689,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
         <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -763,7 +776,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -785,7 +798,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous record and lease the next one
-     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off.
+     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -805,7 +818,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
         <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -822,7 +836,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous record and lease the next one
-     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off.
+     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -842,7 +856,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
         <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -860,7 +875,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous record and lease the next one (asynchronously)
-     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off.
+     * A worker needs only this call: process the body, then call again with &#x60;Synod-Delivery&#x60; as &#x60;done&#x60; or &#x60;failed&#x60;. A record that is not settled within its lease is delivered again. The first call creates the group, unless &#x60;autoCreateGroups&#x60; is off. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -881,7 +896,8 @@ public class GroupsApi {
         <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
         <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -921,7 +937,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -1015,7 +1032,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1037,7 +1054,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous delivery and lease several records
-     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -1058,7 +1075,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -1075,7 +1093,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous delivery and lease several records
-     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -1096,7 +1114,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -1114,7 +1133,7 @@ public class GroupsApi {
 
     /**
      * Settle the previous delivery and lease several records (asynchronously)
-     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+     * Like &#x60;next&#x60;, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
@@ -1136,7 +1155,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -1166,7 +1186,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1217,7 +1238,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1239,7 +1260,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions.
+     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @return GroupStatus
@@ -1250,7 +1271,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1265,7 +1287,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions.
+     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @return ApiResponse&lt;GroupStatus&gt;
@@ -1276,7 +1298,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1292,7 +1315,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions (asynchronously)
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions.
+     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param _callback The callback to be executed when the API call finishes
@@ -1304,7 +1327,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1333,7 +1357,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -1392,7 +1417,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1404,7 +1429,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of all topics
-     * Sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group.
+     * Lists the groups that the caller may see, sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1416,7 +1441,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -1429,7 +1455,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of all topics
-     * Sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group.
+     * Lists the groups that the caller may see, sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1441,7 +1467,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -1455,7 +1482,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of all topics (asynchronously)
-     * Sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group.
+     * Lists the groups that the caller may see, sorted by topic, then by name. &#x60;prefix&#x60; applies to the name of the group. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1468,7 +1495,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -1496,7 +1524,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
@@ -1555,7 +1584,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1577,7 +1606,7 @@ public class GroupsApi {
 
     /**
      * List the records that have used up their attempts
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1590,7 +1619,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
@@ -1605,7 +1635,7 @@ public class GroupsApi {
 
     /**
      * List the records that have used up their attempts
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1618,7 +1648,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
@@ -1634,7 +1665,7 @@ public class GroupsApi {
 
     /**
      * List the records that have used up their attempts (asynchronously)
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1648,7 +1679,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
@@ -1678,7 +1710,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1740,7 +1773,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1757,7 +1790,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of a topic
-     * Sorted by name.
+     * Lists the groups that the caller may see, sorted by name. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1770,7 +1803,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1785,7 +1819,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of a topic
-     * Sorted by name.
+     * Lists the groups that the caller may see, sorted by name. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1798,7 +1832,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1814,7 +1849,7 @@ public class GroupsApi {
 
     /**
      * List the consumer groups of a topic (asynchronously)
-     * Sorted by name.
+     * Lists the groups that the caller may see, sorted by name. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1828,7 +1863,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of groups. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1857,7 +1893,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Removed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1908,7 +1945,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1935,7 +1972,7 @@ public class GroupsApi {
 
     /**
      * Remove a member from an ordered group
-     * Its partitions go to the other members. A member that is still running can join again.
+     * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param member The name of a member of an ordered group. (required)
@@ -1946,7 +1983,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Removed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1960,7 +1998,7 @@ public class GroupsApi {
 
     /**
      * Remove a member from an ordered group
-     * Its partitions go to the other members. A member that is still running can join again.
+     * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param member The name of a member of an ordered group. (required)
@@ -1972,7 +2010,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Removed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1987,7 +2026,7 @@ public class GroupsApi {
 
     /**
      * Remove a member from an ordered group (asynchronously)
-     * Its partitions go to the other members. A member that is still running can join again.
+     * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param member The name of a member of an ordered group. (required)
@@ -2000,7 +2039,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Removed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -2029,7 +2069,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The old and new positions. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -2090,7 +2131,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2117,7 +2158,7 @@ public class GroupsApi {
 
     /**
      * Move a consumer group to another position
-     * Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+     * Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSeek  (required)
@@ -2130,7 +2171,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The old and new positions. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -2149,7 +2191,7 @@ public class GroupsApi {
 
     /**
      * Move a consumer group to another position
-     * Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+     * Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSeek  (required)
@@ -2162,7 +2204,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The old and new positions. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -2182,7 +2225,7 @@ public class GroupsApi {
 
     /**
      * Move a consumer group to another position (asynchronously)
-     * Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+     * Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param groupSeek  (required)
@@ -2196,7 +2239,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The old and new positions. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the group, for If-Match. Consuming does not change it. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -2229,7 +2273,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The outcome is stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2283,7 +2328,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2310,7 +2355,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2322,7 +2367,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The outcome is stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2339,7 +2385,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2351,7 +2397,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The outcome is stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2369,7 +2416,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease (asynchronously)
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2382,7 +2429,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The outcome is stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2413,7 +2461,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2467,7 +2516,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2494,7 +2543,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)
@@ -2506,7 +2555,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2523,7 +2573,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)
@@ -2535,7 +2585,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -2553,7 +2604,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records (asynchronously)
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)
@@ -2566,7 +2617,8 @@ public class GroupsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>

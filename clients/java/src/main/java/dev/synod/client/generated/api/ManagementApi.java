@@ -348,7 +348,8 @@ public class ManagementApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The metrics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -393,7 +394,7 @@ public class ManagementApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -405,7 +406,7 @@ public class ManagementApi {
 
     /**
      * Show metrics in the Prometheus text format
-     * Returns the counters, gauges and histograms of this broker only.
+     * Returns the counters, gauges and histograms of this broker only. Needs &#x60;observe&#x60;.
      * @return String
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -414,7 +415,8 @@ public class ManagementApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The metrics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -425,7 +427,7 @@ public class ManagementApi {
 
     /**
      * Show metrics in the Prometheus text format
-     * Returns the counters, gauges and histograms of this broker only.
+     * Returns the counters, gauges and histograms of this broker only. Needs &#x60;observe&#x60;.
      * @return ApiResponse&lt;String&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -434,7 +436,8 @@ public class ManagementApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The metrics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -446,7 +449,7 @@ public class ManagementApi {
 
     /**
      * Show metrics in the Prometheus text format (asynchronously)
-     * Returns the counters, gauges and histograms of this broker only.
+     * Returns the counters, gauges and histograms of this broker only. Needs &#x60;observe&#x60;.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -456,7 +459,8 @@ public class ManagementApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The metrics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */

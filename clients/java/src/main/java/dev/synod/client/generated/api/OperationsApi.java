@@ -87,7 +87,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The current state of the operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;operation-ended&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -137,7 +138,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -154,7 +155,7 @@ public class OperationsApi {
 
     /**
      * Cancel an operation
-     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs &#x60;operate&#x60;.
      * @param operation The id of an operation. (required)
      * @return Operation
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -164,7 +165,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The current state of the operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;operation-ended&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -179,7 +181,7 @@ public class OperationsApi {
 
     /**
      * Cancel an operation
-     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs &#x60;operate&#x60;.
      * @param operation The id of an operation. (required)
      * @return ApiResponse&lt;Operation&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -189,7 +191,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The current state of the operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;operation-ended&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -205,7 +208,7 @@ public class OperationsApi {
 
     /**
      * Cancel an operation (asynchronously)
-     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+     * Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs &#x60;operate&#x60;.
      * @param operation The id of an operation. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -216,7 +219,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The current state of the operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;operation-ended&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -243,7 +247,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -294,7 +299,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -311,7 +316,7 @@ public class OperationsApi {
 
     /**
      * Move all replicas off a broker
-     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @return Operation
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -321,7 +326,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -337,7 +343,7 @@ public class OperationsApi {
 
     /**
      * Move all replicas off a broker
-     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @return ApiResponse&lt;Operation&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -347,7 +353,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -364,7 +371,7 @@ public class OperationsApi {
 
     /**
      * Move all replicas off a broker (asynchronously)
-     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+     * The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -375,7 +382,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -403,7 +411,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -452,7 +461,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -469,7 +478,7 @@ public class OperationsApi {
 
     /**
      * Show the progress of an operation
-     * The cluster keeps the last 1,000 finished operations.
+     * The cluster keeps the last 1,000 finished operations. Needs &#x60;observe&#x60;.
      * @param operation The id of an operation. (required)
      * @return Operation
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -479,7 +488,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -493,7 +503,7 @@ public class OperationsApi {
 
     /**
      * Show the progress of an operation
-     * The cluster keeps the last 1,000 finished operations.
+     * The cluster keeps the last 1,000 finished operations. Needs &#x60;observe&#x60;.
      * @param operation The id of an operation. (required)
      * @return ApiResponse&lt;Operation&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -503,7 +513,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -518,7 +529,7 @@ public class OperationsApi {
 
     /**
      * Show the progress of an operation (asynchronously)
-     * The cluster keeps the last 1,000 finished operations.
+     * The cluster keeps the last 1,000 finished operations. Needs &#x60;observe&#x60;.
      * @param operation The id of an operation. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -529,7 +540,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operation. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
@@ -555,7 +567,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operations. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -604,7 +617,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -616,7 +629,7 @@ public class OperationsApi {
 
     /**
      * List running and recent operations
-     * Operations are long-running changes. Lists those that the responding broker knows, newest first.
+     * Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs &#x60;observe&#x60;.
      * @param limit The maximum number of items. (optional, default to 100)
      * @return OperationList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -626,7 +639,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operations. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -637,7 +651,7 @@ public class OperationsApi {
 
     /**
      * List running and recent operations
-     * Operations are long-running changes. Lists those that the responding broker knows, newest first.
+     * Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs &#x60;observe&#x60;.
      * @param limit The maximum number of items. (optional, default to 100)
      * @return ApiResponse&lt;OperationList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -647,7 +661,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operations. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -659,7 +674,7 @@ public class OperationsApi {
 
     /**
      * List running and recent operations (asynchronously)
-     * Operations are long-running changes. Lists those that the responding broker knows, newest first.
+     * Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs &#x60;observe&#x60;.
      * @param limit The maximum number of items. (optional, default to 100)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -670,7 +685,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The operations. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -695,7 +711,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -751,7 +768,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "PUT", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -778,7 +795,7 @@ public class OperationsApi {
 
     /**
      * Move a partition to other brokers
-     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param replicas  (required)
@@ -790,7 +807,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -809,7 +827,7 @@ public class OperationsApi {
 
     /**
      * Move a partition to other brokers
-     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param replicas  (required)
@@ -821,7 +839,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -841,7 +860,7 @@ public class OperationsApi {
 
     /**
      * Move a partition to other brokers (asynchronously)
-     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+     * The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param replicas  (required)
@@ -854,7 +873,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -886,7 +906,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -941,7 +962,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -958,7 +979,7 @@ public class OperationsApi {
 
     /**
      * Remove a broker from the cluster
-     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @param force Confirms that the broker is permanently lost. (optional)
      * @return Operation
@@ -969,7 +990,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -985,7 +1007,7 @@ public class OperationsApi {
 
     /**
      * Remove a broker from the cluster
-     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @param force Confirms that the broker is permanently lost. (optional)
      * @return ApiResponse&lt;Operation&gt;
@@ -996,7 +1018,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -1013,7 +1036,7 @@ public class OperationsApi {
 
     /**
      * Remove a broker from the cluster (asynchronously)
-     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
+     * Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs &#x60;force&#x60;: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @param force Confirms that the broker is permanently lost. (optional)
      * @param _callback The callback to be executed when the API call finishes
@@ -1025,7 +1048,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The operation has started. &#x60;Location&#x60; shows its progress. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The URL of the operation. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60;, &#x60;would-lose-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;not-enough-brokers&#x60; </td><td>  -  </td></tr>
@@ -1053,7 +1077,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The broker can hold replicas again. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1102,7 +1127,7 @@ public class OperationsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1119,7 +1144,7 @@ public class OperationsApi {
 
     /**
      * Return a drained broker to service
-     * Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     * Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -1128,7 +1153,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The broker can hold replicas again. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1142,7 +1168,7 @@ public class OperationsApi {
 
     /**
      * Return a drained broker to service
-     * Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     * Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @return ApiResponse&lt;Void&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -1152,7 +1178,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The broker can hold replicas again. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1167,7 +1194,7 @@ public class OperationsApi {
 
     /**
      * Return a drained broker to service (asynchronously)
-     * Allows new replicas on the broker again. Does nothing if the broker is not drained.
+     * Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs &#x60;operate&#x60;.
      * @param broker The id of a broker. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -1178,7 +1205,8 @@ public class OperationsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> The broker can hold replicas again. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;reassignment-in-progress&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>

@@ -99,7 +99,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -180,7 +181,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -197,7 +198,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, as server-sent events
-     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -215,7 +216,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -231,7 +233,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, as server-sent events
-     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -249,7 +251,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -266,7 +269,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, as server-sent events (asynchronously)
-     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+     * For EventSource. Each event is a &#x60;Record&#x60;, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a &#x60;reset&#x60; event gives the &#x60;reason&#x60; (and after a trim, the number &#x60;lost&#x60;), and the stream continues at the earliest record. A failure ends the stream with a &#x60;problem&#x60; event. If &#x60;Accept&#x60; includes &#x60;text/event-stream&#x60;, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -285,7 +288,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -323,7 +327,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> One receipt per line, then a final line. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -417,7 +422,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -439,7 +444,7 @@ public class RecordsApi {
 
     /**
      * Append a stream of records, one per line
-     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;.
+     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body One RecordInput per line. (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -459,7 +464,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> One receipt per line, then a final line. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -480,7 +486,7 @@ public class RecordsApi {
 
     /**
      * Append a stream of records, one per line
-     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;.
+     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body One RecordInput per line. (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -500,7 +506,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> One receipt per line, then a final line. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -522,7 +529,7 @@ public class RecordsApi {
 
     /**
      * Append a stream of records, one per line (asynchronously)
-     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;.
+     * Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60;. A problem includes &#x60;accepted&#x60; (the number of receipts) and &#x60;line&#x60; (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with &#x60;idempotency-key-reused&#x60;. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body One RecordInput per line. (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -543,7 +550,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> One receipt per line, then a final line. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -575,7 +583,8 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -621,7 +630,7 @@ public class RecordsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -642,7 +651,8 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -664,7 +674,8 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -688,7 +699,8 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
@@ -724,7 +736,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -819,7 +832,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -841,7 +854,7 @@ public class RecordsApi {
 
     /**
      * Append up to 1,000 records
-     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record.
+     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param batch  (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -862,7 +875,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -883,7 +897,7 @@ public class RecordsApi {
 
     /**
      * Append up to 1,000 records
-     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record.
+     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param batch  (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -904,7 +918,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -926,7 +941,7 @@ public class RecordsApi {
 
     /**
      * Append up to 1,000 records (asynchronously)
-     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record.
+     * The records for each partition are stored atomically. If only some partitions succeed, the response is the problem &#x60;partial-append&#x60;, whose &#x60;results&#x60; hold a receipt or a problem for each record. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param batch  (required)
      * @param acks &#x60;all&#x60; waits for every in-sync replica, in addition to a majority. (optional, default to majority)
@@ -948,7 +963,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -997,7 +1013,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1114,7 +1131,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1136,7 +1153,7 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value
-     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk.
+     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records with the same key stay in one partition, in order, until partitions are added. (optional)
@@ -1162,7 +1179,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1183,7 +1201,7 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value
-     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk.
+     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records with the same key stay in one partition, in order, until partitions are added. (optional)
@@ -1209,7 +1227,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1231,7 +1250,7 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value (asynchronously)
-     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk.
+     * Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named &#x60;Record-Header-&lt;name&gt;&#x60; become record headers. The broker responds once a majority has the record on disk. Needs &#x60;produce:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records with the same key stay in one partition, in order, until partitions are added. (optional)
@@ -1258,7 +1277,8 @@ public class RecordsApi {
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1303,7 +1323,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1393,7 +1414,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1415,7 +1436,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records
-     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
@@ -1437,7 +1458,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1453,7 +1475,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records
-     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
@@ -1475,7 +1497,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1492,7 +1515,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records (asynchronously)
-     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
+     * Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
@@ -1515,7 +1538,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1552,7 +1576,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1623,7 +1648,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1650,7 +1675,7 @@ public class RecordsApi {
 
     /**
      * Read the value of one record as it was produced
-     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;.
+     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param offset The offset of a record. (required)
@@ -1669,7 +1694,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1685,7 +1711,7 @@ public class RecordsApi {
 
     /**
      * Read the value of one record as it was produced
-     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;.
+     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param offset The offset of a record. (required)
@@ -1704,7 +1730,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1721,7 +1748,7 @@ public class RecordsApi {
 
     /**
      * Read the value of one record as it was produced (asynchronously)
-     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;.
+     * The response has the producer’s content type. Record headers are returned as &#x60;Record-Header-&lt;name&gt;&#x60;. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param offset The offset of a record. (required)
@@ -1741,7 +1768,8 @@ public class RecordsApi {
         <tr><td> 304 </td><td> The cached response is still valid. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Present if the response never changes. <br>  * Cache-Control -  <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1778,7 +1806,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The page; it may be empty. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1862,7 +1891,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1879,7 +1908,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records from all partitions
-     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param cursor The cursor of the previous page. Use it instead of &#x60;from&#x60;. (optional)
@@ -1898,7 +1927,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The page; it may be empty. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1914,7 +1944,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records from all partitions
-     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param cursor The cursor of the previous page. Use it instead of &#x60;from&#x60;. (optional)
@@ -1933,7 +1963,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The page; it may be empty. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -1950,7 +1981,7 @@ public class RecordsApi {
 
     /**
      * Read a page of records from all partitions (asynchronously)
-     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+     * Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param cursor The cursor of the previous page. Use it instead of &#x60;from&#x60;. (optional)
@@ -1970,7 +2001,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The page; it may be empty. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -2005,7 +2037,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -2081,7 +2114,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2098,7 +2131,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object per line
-     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection.
+     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param follow &#x60;false&#x60; stops at the current end of the topic, and makes &#x60;earliest&#x60; the default for &#x60;from&#x60;. (optional, default to true)
@@ -2115,7 +2148,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -2131,7 +2165,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object per line
-     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection.
+     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param follow &#x60;false&#x60; stops at the current end of the topic, and makes &#x60;earliest&#x60; the default for &#x60;from&#x60;. (optional, default to true)
@@ -2148,7 +2182,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -2165,7 +2200,7 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object per line (asynchronously)
-     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection.
+     * Each line is a &#x60;Record&#x60;. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends &#x60;{\&quot;problem\&quot;: …}&#x60; and aborts the connection. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param follow &#x60;false&#x60; stops at the current end of the topic, and makes &#x60;earliest&#x60; the default for &#x60;from&#x60;. (optional, default to true)
@@ -2183,7 +2218,8 @@ public class RecordsApi {
         <tr><td> 200 </td><td> The records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
@@ -2223,7 +2259,8 @@ public class RecordsApi {
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -2320,7 +2357,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2337,7 +2374,7 @@ public class RecordsApi {
 
     /**
      * Subscribe over WebSocket: each text frame is one record as JSON
-     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
+     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -2359,7 +2396,8 @@ public class RecordsApi {
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -2377,7 +2415,7 @@ public class RecordsApi {
 
     /**
      * Subscribe over WebSocket: each text frame is one record as JSON
-     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
+     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -2399,7 +2437,8 @@ public class RecordsApi {
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
@@ -2418,7 +2457,7 @@ public class RecordsApi {
 
     /**
      * Subscribe over WebSocket: each text frame is one record as JSON (asynchronously)
-     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
+     * A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param from The start position: an offset (single partition only), &#x60;0@17,1@12&#x60; (partition@offset; other partitions start at their earliest record), &#x60;earliest&#x60;, &#x60;latest&#x60;, &#x60;-N&#x60; (the last N records of each partition), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60; (where an earlier read ended). (optional)
      * @param partition Read only this partition. (optional)
@@ -2441,7 +2480,8 @@ public class RecordsApi {
         <tr><td> 101 </td><td> The connection is upgraded to WebSocket. </td><td>  -  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>

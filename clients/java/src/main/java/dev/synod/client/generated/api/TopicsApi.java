@@ -95,7 +95,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -156,7 +157,7 @@ public class TopicsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "PATCH", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -178,7 +179,7 @@ public class TopicsApi {
 
     /**
      * Change a topic’s settings or add partitions
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicChange  (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
@@ -190,7 +191,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -210,7 +212,7 @@ public class TopicsApi {
 
     /**
      * Change a topic’s settings or add partitions
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicChange  (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
@@ -222,7 +224,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -243,7 +246,7 @@ public class TopicsApi {
 
     /**
      * Change a topic’s settings or add partitions (asynchronously)
-     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it.
+     * A JSON merge patch: omitted fields are unchanged. &#x60;null&#x60; is a value for settings that allow it. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicChange  (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
@@ -256,7 +259,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Changed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -290,7 +294,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> A matching topic already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;topic-config-differs&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
@@ -343,7 +348,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "PUT", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -360,7 +365,7 @@ public class TopicsApi {
 
     /**
      * Create a topic
-     * Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     * Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicSpec  (optional)
      * @return Topic
@@ -372,7 +377,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> A matching topic already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;topic-config-differs&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
@@ -389,7 +395,7 @@ public class TopicsApi {
 
     /**
      * Create a topic
-     * Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     * Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicSpec  (optional)
      * @return ApiResponse&lt;Topic&gt;
@@ -401,7 +407,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> A matching topic already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;topic-config-differs&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
@@ -419,7 +426,7 @@ public class TopicsApi {
 
     /**
      * Create a topic (asynchronously)
-     * Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+     * Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param topicSpec  (optional)
      * @param _callback The callback to be executed when the API call finishes
@@ -432,7 +439,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> A matching topic already exists. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;topic-config-differs&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
@@ -462,7 +470,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. Disk space is reclaimed in the background. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -517,7 +526,7 @@ public class TopicsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -534,7 +543,7 @@ public class TopicsApi {
 
     /**
      * Delete a topic and its records
-     * This cannot be undone. A later topic with the same name is a different topic.
+     * This cannot be undone. A later topic with the same name is a different topic. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -544,7 +553,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. Disk space is reclaimed in the background. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -559,7 +569,7 @@ public class TopicsApi {
 
     /**
      * Delete a topic and its records
-     * This cannot be undone. A later topic with the same name is a different topic.
+     * This cannot be undone. A later topic with the same name is a different topic. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
      * @return ApiResponse&lt;Void&gt;
@@ -570,7 +580,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. Disk space is reclaimed in the background. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -586,7 +597,7 @@ public class TopicsApi {
 
     /**
      * Delete a topic and its records (asynchronously)
-     * This cannot be undone. A later topic with the same name is a different topic.
+     * This cannot be undone. A later topic with the same name is a different topic. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param ifMatch Apply the request only if the topic still has this ETag. (optional)
      * @param _callback The callback to be executed when the API call finishes
@@ -598,7 +609,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 204 </td><td> Deleted. Disk space is reclaimed in the background. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
@@ -630,7 +642,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> The offsets. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -693,7 +706,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -715,7 +728,7 @@ public class TopicsApi {
 
     /**
      * Show the offset range of a partition, and resolve a position
-     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set.
+     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param at The position to resolve: &#x60;earliest&#x60;, &#x60;latest&#x60;, an offset, &#x60;-N&#x60; (the last N records), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60;. (optional)
@@ -730,7 +743,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> The offsets. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -745,7 +759,7 @@ public class TopicsApi {
 
     /**
      * Show the offset range of a partition, and resolve a position
-     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set.
+     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param at The position to resolve: &#x60;earliest&#x60;, &#x60;latest&#x60;, an offset, &#x60;-N&#x60; (the last N records), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60;. (optional)
@@ -760,7 +774,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> The offsets. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -776,7 +791,7 @@ public class TopicsApi {
 
     /**
      * Show the offset range of a partition, and resolve a position (asynchronously)
-     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set.
+     * Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param at The position to resolve: &#x60;earliest&#x60;, &#x60;latest&#x60;, an offset, &#x60;-N&#x60; (the last N records), &#x60;time:RFC3339&#x60; (the first record appended at or after that time), or &#x60;cursor:…&#x60;. (optional)
@@ -792,7 +807,8 @@ public class TopicsApi {
         <tr><td> 200 </td><td> The offsets. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -820,7 +836,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The state of the Paxos group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
@@ -870,7 +887,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -892,7 +909,7 @@ public class TopicsApi {
 
     /**
      * Show the live Paxos state of a partition
-     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @return Paxos
@@ -903,7 +920,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The state of the Paxos group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
@@ -917,7 +935,7 @@ public class TopicsApi {
 
     /**
      * Show the live Paxos state of a partition
-     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @return ApiResponse&lt;Paxos&gt;
@@ -928,7 +946,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The state of the Paxos group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
@@ -943,7 +962,7 @@ public class TopicsApi {
 
     /**
      * Show the live Paxos state of a partition (asynchronously)
-     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+     * Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param _callback The callback to be executed when the API call finishes
@@ -955,7 +974,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The state of the Paxos group. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
@@ -982,7 +1002,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The topic. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1035,7 +1056,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1052,7 +1073,7 @@ public class TopicsApi {
 
     /**
      * Show a topic with the live state of its partitions
-     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set.
+     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param linearizable &#x60;true&#x60; checks with a majority first, so the result is at least as recent as every earlier response. (optional, default to false)
      * @return Topic
@@ -1063,7 +1084,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The topic. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1077,7 +1099,7 @@ public class TopicsApi {
 
     /**
      * Show a topic with the live state of its partitions
-     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set.
+     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param linearizable &#x60;true&#x60; checks with a majority first, so the result is at least as recent as every earlier response. (optional, default to false)
      * @return ApiResponse&lt;Topic&gt;
@@ -1088,7 +1110,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The topic. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1103,7 +1126,7 @@ public class TopicsApi {
 
     /**
      * Show a topic with the live state of its partitions (asynchronously)
-     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set.
+     * The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless &#x60;linearizable&#x60; is set. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param linearizable &#x60;true&#x60; checks with a majority first, so the result is at least as recent as every earlier response. (optional, default to false)
      * @param _callback The callback to be executed when the API call finishes
@@ -1115,7 +1138,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> The topic. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the topic, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
@@ -1143,7 +1167,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of topics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -1200,7 +1225,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1212,7 +1237,7 @@ public class TopicsApi {
 
     /**
      * List topics, sorted by name
-     * Does not include the live state of the partitions.
+     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1224,7 +1249,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of topics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -1235,7 +1261,7 @@ public class TopicsApi {
 
     /**
      * List topics, sorted by name
-     * Does not include the live state of the partitions.
+     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1247,7 +1273,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of topics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -1259,7 +1286,7 @@ public class TopicsApi {
 
     /**
      * List topics, sorted by name (asynchronously)
-     * Does not include the live state of the partitions.
+     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
@@ -1272,7 +1299,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> A page of topics. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
@@ -1297,7 +1325,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The transfer has started. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;not-a-replica&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1352,7 +1381,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1379,7 +1408,7 @@ public class TopicsApi {
 
     /**
      * Transfer the leadership of a partition
-     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param leaderMove  (required)
@@ -1391,7 +1420,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The transfer has started. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;not-a-replica&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1409,7 +1439,7 @@ public class TopicsApi {
 
     /**
      * Transfer the leadership of a partition
-     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param leaderMove  (required)
@@ -1421,7 +1451,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The transfer has started. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;not-a-replica&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1440,7 +1471,7 @@ public class TopicsApi {
 
     /**
      * Transfer the leadership of a partition (asynchronously)
-     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+     * Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs &#x60;operate&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param leaderMove  (required)
@@ -1453,7 +1484,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 202 </td><td> The transfer has started. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;not-a-replica&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
@@ -1485,7 +1517,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Trimmed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -1540,7 +1573,7 @@ public class TopicsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] {  };
+        String[] localVarAuthNames = new String[] { "bearer" };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1567,7 +1600,7 @@ public class TopicsApi {
 
     /**
      * Delete the oldest records of a partition
-     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param trim  (required)
@@ -1579,7 +1612,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Trimmed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -1597,7 +1631,7 @@ public class TopicsApi {
 
     /**
      * Delete the oldest records of a partition
-     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param trim  (required)
@@ -1609,7 +1643,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Trimmed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
@@ -1628,7 +1663,7 @@ public class TopicsApi {
 
     /**
      * Delete the oldest records of a partition (asynchronously)
-     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+     * Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
      * @param trim  (required)
@@ -1641,7 +1676,8 @@ public class TopicsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Trimmed. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>

@@ -45,6 +45,12 @@ public enum ErrorCode {
   
   INVALID_CURSOR("invalid-cursor"),
   
+  UNAUTHENTICATED("unauthenticated"),
+  
+  TOKEN_EXPIRED("token-expired"),
+  
+  FORBIDDEN("forbidden"),
+  
   ORIGIN_NOT_ALLOWED("origin-not-allowed"),
   
   PRODUCER_FENCED("producer-fenced"),

@@ -64,6 +64,11 @@ public class GroupList {
   @javax.annotation.Nullable
   private String nextPageToken;
 
+  public static final String SERIALIZED_NAME_INCOMPLETE = "incomplete";
+  @SerializedName(SERIALIZED_NAME_INCOMPLETE)
+  @javax.annotation.Nullable
+  private Boolean incomplete;
+
   public GroupList() {
   }
 
@@ -110,6 +115,25 @@ public class GroupList {
 
   public void setNextPageToken(@javax.annotation.Nullable String nextPageToken) {
     this.nextPageToken = nextPageToken;
+  }
+
+
+  public GroupList incomplete(@javax.annotation.Nullable Boolean incomplete) {
+    this.incomplete = incomplete;
+    return this;
+  }
+
+  /**
+   * &#x60;true&#x60; if groups may be missing from this page, because the brokers that store them are unavailable.
+   * @return incomplete
+   */
+  @javax.annotation.Nullable
+  public Boolean getIncomplete() {
+    return incomplete;
+  }
+
+  public void setIncomplete(@javax.annotation.Nullable Boolean incomplete) {
+    this.incomplete = incomplete;
   }
 
   /**
@@ -168,13 +192,14 @@ public class GroupList {
     }
     GroupList groupList = (GroupList) o;
     return Objects.equals(this.items, groupList.items) &&
-        Objects.equals(this.nextPageToken, groupList.nextPageToken)&&
+        Objects.equals(this.nextPageToken, groupList.nextPageToken) &&
+        Objects.equals(this.incomplete, groupList.incomplete)&&
         Objects.equals(this.additionalProperties, groupList.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(items, nextPageToken, additionalProperties);
+    return Objects.hash(items, nextPageToken, incomplete, additionalProperties);
   }
 
   @Override
@@ -183,6 +208,7 @@ public class GroupList {
     sb.append("class GroupList {\n");
     sb.append("    items: ").append(toIndentedString(items)).append("\n");
     sb.append("    nextPageToken: ").append(toIndentedString(nextPageToken)).append("\n");
+    sb.append("    incomplete: ").append(toIndentedString(incomplete)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -202,7 +228,7 @@ public class GroupList {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken"));
+    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken", "incomplete"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("items"));

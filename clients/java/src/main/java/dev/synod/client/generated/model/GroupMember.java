@@ -63,6 +63,11 @@ public class GroupMember {
   @javax.annotation.Nonnull
   private List<Long> partitions = new ArrayList<>();
 
+  public static final String SERIALIZED_NAME_LEASED = "leased";
+  @SerializedName(SERIALIZED_NAME_LEASED)
+  @javax.annotation.Nonnull
+  private Long leased;
+
   public static final String SERIALIZED_NAME_HEARD_MS = "heardMs";
   @SerializedName(SERIALIZED_NAME_HEARD_MS)
   @javax.annotation.Nonnull
@@ -114,6 +119,27 @@ public class GroupMember {
 
   public void setPartitions(@javax.annotation.Nonnull List<Long> partitions) {
     this.partitions = partitions;
+  }
+
+
+  public GroupMember leased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
+    return this;
+  }
+
+  /**
+   * Records that the member had received but not acknowledged, &#x60;heardMs&#x60; ago.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leased
+   */
+  @javax.annotation.Nonnull
+  public Long getLeased() {
+    return leased;
+  }
+
+  public void setLeased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
   }
 
 
@@ -194,13 +220,14 @@ public class GroupMember {
     GroupMember groupMember = (GroupMember) o;
     return Objects.equals(this.member, groupMember.member) &&
         Objects.equals(this.partitions, groupMember.partitions) &&
+        Objects.equals(this.leased, groupMember.leased) &&
         Objects.equals(this.heardMs, groupMember.heardMs)&&
         Objects.equals(this.additionalProperties, groupMember.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(member, partitions, heardMs, additionalProperties);
+    return Objects.hash(member, partitions, leased, heardMs, additionalProperties);
   }
 
   @Override
@@ -209,6 +236,7 @@ public class GroupMember {
     sb.append("class GroupMember {\n");
     sb.append("    member: ").append(toIndentedString(member)).append("\n");
     sb.append("    partitions: ").append(toIndentedString(partitions)).append("\n");
+    sb.append("    leased: ").append(toIndentedString(leased)).append("\n");
     sb.append("    heardMs: ").append(toIndentedString(heardMs)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -229,10 +257,10 @@ public class GroupMember {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("member", "partitions", "heardMs"));
+    openapiFields = new HashSet<String>(Arrays.asList("member", "partitions", "leased", "heardMs"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("member", "partitions", "heardMs"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("member", "partitions", "leased", "heardMs"));
   }
 
   /**

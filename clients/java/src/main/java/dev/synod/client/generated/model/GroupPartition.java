@@ -140,7 +140,7 @@ public class GroupPartition {
   /**
    * The offset at which the group continues.
    * minimum: 0
-   * maximum: 9007199254740991
+   * maximum: 999999999999999
    * @return nextOffset
    */
   @javax.annotation.Nonnull
@@ -279,7 +279,7 @@ public class GroupPartition {
   }
 
   /**
-   * Records that workers hold.
+   * Records that queue workers or HTTP workers hold. Members report theirs in &#x60;members&#x60;.
    * minimum: 0
    * maximum: 9007199254740991
    * @return leased

@@ -108,7 +108,7 @@ public class PartitionAssignment {
   /**
    * The offset at which the group continues.
    * minimum: 0
-   * maximum: 9007199254740991
+   * maximum: 999999999999999
    * @return nextOffset
    */
   @javax.annotation.Nonnull
