@@ -86,6 +86,7 @@ export const LAYERS = {
 
   cli: ['types', 'access', 'listener/certificates.ts', 'partitioner.ts', 'version.ts'],
   'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],
+  'cli/access/cluster-secret.ts': ['types', 'access', 'cli', 'config.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/unsafe-recover.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/doctor.ts': ['types', 'cli', 'config.ts', 'config'],

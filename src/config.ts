@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
+import type { ZodError } from 'zod'
 import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
 import { checkPortsDiffer, checkTls } from './config/network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
@@ -48,7 +49,7 @@ export interface LoadedConfig {
 }
 
 /** SYNOD_ variables that are not broker settings. */
-const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_CI_LTS'])
+const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_KEY', 'SYNOD_KEY_FILE', 'SYNOD_CA_FILE', 'SYNOD_CI_LTS'])
 /** Kubernetes sets these in every pod if a service is named 'synod'. */
 const KUBERNETES_VARIABLE = /^SYNOD_(SERVICE_(HOST|PORT)|PORT)(_|$)/
 
@@ -57,6 +58,34 @@ const KUBERNETES_VARIABLE = /^SYNOD_(SERVICE_(HOST|PORT)|PORT)(_|$)/
  * problem.
  */
 export function loadConfig(input: ConfigInput): LoadedConfig {
+  const { raw, sources, problems } = gather(input)
+  const parsed = SCHEMA.safeParse(raw)
+  if (!parsed.success) problems.push(...sentencesOf(parsed.error, raw))
+  if (parsed.data === undefined || problems.length > 0) throw invalid(problems)
+  return { config: check(parsed.data), settings: parsed.data, sources }
+}
+
+/**
+ * Loads only what a command needs to administer the broker on its machine. The other settings may be incomplete,
+ * because the broker may have received them as flags. Throws 'invalid-config'.
+ */
+export function loadAdminSettings(input: ConfigInput): Pick<BrokerConfig, 'public' | 'clusterSecrets'> {
+  const { raw } = gather(input)
+  const needed = SCHEMA.pick({ public: true, clusterSecret: true, clusterSecretFile: true })
+  const parsed = needed.strip().safeParse(raw)
+  if (!parsed.success) throw invalid(sentencesOf(parsed.error, raw))
+  const problems: string[] = []
+  const clusterSecrets = readSecrets(parsed.data, (problem) => problems.push(problem))
+  if (problems.length > 0) throw invalid(problems)
+  return { public: parsed.data.public, clusterSecrets }
+}
+
+function sentencesOf({ issues }: ZodError, raw: unknown): string[] {
+  return firstOfEach(issues).flatMap((issue) => sentencesOfIssue(issue, raw))
+}
+
+/** Merges the file, the environment and the flags, without validating the values. */
+function gather(input: ConfigInput) {
   const fields = configFields()
   const problems: string[] = []
   const sources = new Map<string, ConfigSource>(fields.map((field) => [field.path, 'default']))
@@ -84,12 +113,7 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
     setAt(raw, path, typeof value === 'boolean' ? value : valueOfText(path, value))
     sources.set(path, 'flag')
   }
-
-  const parsed = SCHEMA.safeParse(raw)
-  if (!parsed.success)
-    problems.push(...firstOfEach(parsed.error.issues).flatMap((issue) => sentencesOfIssue(issue, raw)))
-  if (parsed.data === undefined || problems.length > 0) throw invalid(problems)
-  return { config: check(parsed.data), settings: parsed.data, sources }
+  return { raw, sources, problems }
 }
 
 /** Checks the rules that involve several settings. */

@@ -1,3 +1,5 @@
+import { credential } from './access/credentials.ts'
+import { fetchTrust, handshakeError } from './access/trust.ts'
 import { codeOf, CommandError, EXIT } from './exit-codes.ts'
 
 /** Any broker accepts any request, so one URL is enough. */
@@ -7,6 +9,13 @@ export const DEFAULT_URL = 'http://127.0.0.1:8080'
 export function localUrl({ host, port }: { readonly host: string; readonly port: number }): string {
   const local = host === '0.0.0.0' || host === '::' ? 'localhost' : host
   return `http://${local.includes(':') ? `[${local}]` : local}:${port}`
+}
+
+/** Like `localUrl`, for the public listener in a broker's settings. */
+export function listenerUrl(
+  listener: Parameters<typeof localUrl>[0] & { readonly tls: { readonly certFile?: string | undefined } },
+): string {
+  return localUrl(listener).replace(/^http/, listener.tls.certFile === undefined ? 'http' : 'https')
 }
 
 /** `path` has no leading slash. `baseUrl` may end with one. */
@@ -23,6 +32,8 @@ export interface Problem {
   readonly retryable?: boolean
   readonly sideEffects?: 'none' | 'possible'
   readonly retryAfterMs?: number
+  /** With 'forbidden' and 'unauthenticated': the missing grants. */
+  readonly scope?: string
   /** With 'sequence-gap'. */
   readonly expectedSeq?: number
 }
@@ -34,10 +45,20 @@ export class ProblemError extends CommandError {
 
   constructor(status: number, problem: Problem) {
     const sentence = problem.detail ?? problem.title ?? `The cluster responded with status ${status}.`
-    super(problem.retryable === true ? EXIT.tryAgain : EXIT.refused, sentence, { hint: problem.hint })
+    super(problem.retryable === true ? EXIT.tryAgain : EXIT.refused, sentence, { hint: hintOf(problem) })
     this.status = status
     this.problem = problem
   }
+}
+
+/** The broker's general hints about access are written for HTTP clients. */
+function hintOf({ code, scope = '', hint }: Problem): string | undefined {
+  if (code === 'forbidden' && scope !== '')
+    return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
+  if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
+  if (code === 'unauthenticated' && hint?.includes('Authorization') === true)
+    return 'Set SYNOD_KEY to a key, or SYNOD_KEY_FILE to a file that holds one. `synod key create` creates keys.'
+  return hint
 }
 
 /** No complete response arrived. The request may have been executed. */
@@ -67,6 +88,14 @@ export interface CallOptions {
   readonly timeoutMs?: number
 }
 
+/** `fetch` with the credentials and the trusted CAs of this process. */
+export function fetchFromBroker(url: string | URL, init: RequestInit = {}): Promise<Response> {
+  const headers = new Headers(init.headers)
+  const key = credential()
+  if (key !== undefined) headers.set('authorization', `Bearer ${key}`)
+  return fetch(url, { ...init, headers, ...fetchTrust() })
+}
+
 /**
  * Sends one request. The caller reads the body. Throws `ProblemError` for an error response and `NoResponseError` if
  * there is no response. An abort through `signal` is rethrown unchanged.
@@ -80,15 +109,15 @@ export async function call(baseUrl: string, path: string, options: CallOptions =
   const isJson = options.json !== undefined
   let response: Response
   try {
-    response = await fetch(addressOf(baseUrl, path), {
+    response = await fetchFromBroker(addressOf(baseUrl, path), {
       method: options.method ?? 'GET',
       body: isJson ? JSON.stringify(options.json) : (options.body ?? null),
       headers: { ...(isJson ? { 'content-type': 'application/json' } : {}), ...options.headers },
       ...(present.length === 0 ? {} : { signal: AbortSignal.any(present) }),
     })
   } catch (error) {
-    if (options.signal?.aborted === true) throw error
-    throw new NoResponseError(baseUrl, error)
+    if (options.signal?.aborted === true || error instanceof CommandError) throw error
+    throw handshakeError(baseUrl, error) ?? new NoResponseError(baseUrl, error)
   }
   if (!response.ok) throw new ProblemError(response.status, await problemOf(response))
   return response

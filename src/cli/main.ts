@@ -30,6 +30,12 @@ const COMMANDS: Readonly<
     summary: 'list, wait for and cancel long-running operations',
     load: () => import('./commands/operation.ts'),
   },
+  key: { summary: 'create, list, change and revoke keys', load: () => import('./commands/access/key.ts') },
+  token: { summary: 'create short-lived tokens', load: () => import('./commands/access/token.ts') },
+  whoami: {
+    summary: 'show your credentials and their grants',
+    load: () => import('./commands/access/whoami.ts'),
+  },
   doctor: {
     summary: 'check this machine, the settings and the cluster',
     load: () => import('./commands/doctor.ts'),
@@ -49,6 +55,11 @@ const COMMANDS: Readonly<
   cluster: { summary: 'show the brokers and the controller', load: () => import('./commands/cluster.ts') },
   completion: { summary: 'print a shell completion script', load: () => import('./commands/completion.ts') },
 }
+const VARIABLES_TEXT = `Variables:
+  SYNOD_URL       any broker of the cluster
+  SYNOD_KEY       a key or a token
+  SYNOD_KEY_FILE  a file that holds one instead
+  SYNOD_CA_FILE   the certificate of a private CA (PEM)`
 /** These commands keep running when their output cannot be written. */
 const SERVERS: readonly (string | undefined)[] = ['dev', 'serve']
 
@@ -57,7 +68,7 @@ async function buildProgram(asked: string | undefined, output: Output): Promise<
     .description('A replicated, durable message log.')
     .version(VERSION, '--version', 'print the version')
     .helpOption('-h, --help', 'print help')
-    .addHelpText('after', `\n${EXIT_CODES_TEXT}`)
+    .addHelpText('after', `\n${VARIABLES_TEXT}\n\n${EXIT_CODES_TEXT}`)
     .showSuggestionAfterError()
     .exitOverride()
   for (const [name, { summary, load }] of Object.entries(COMMANDS)) {

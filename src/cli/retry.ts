@@ -4,6 +4,8 @@ import { NoResponseError, ProblemError } from './http.ts'
 import type { Output } from './output.ts'
 
 const BACKOFF_MS = { first: 100, max: 2_000 }
+/** A limit that holds this long will not lift by itself, so even an endless retry ends. */
+const RATE_LIMITED_SECONDS_MAX = 60
 
 /**
  * Retries transient failures with exponential backoff. `attempt` must be idempotent, because a request without a
@@ -18,23 +20,31 @@ export async function retryFor<Result>(
   let progressAtMs = performance.now()
   let backoffMs = BACKOFF_MS.first
   let reported: string | undefined
+  let limitedAtMs: number | undefined
   const onProgress = (): void => {
     progressAtMs = performance.now()
     backoffMs = BACKOFF_MS.first
     reported = undefined
+    limitedAtMs = undefined
   }
   for (;;) {
     try {
       return await attempt(onProgress)
     } catch (error) {
-      if (!isTransient(error) || performance.now() + backoffMs - progressAtMs >= seconds * 1_000) throw error
+      const { code, retryAfterMs = 0 } = error instanceof ProblemError ? error.problem : {}
+      const isLimited = code === 'rate-limited'
+      const pauseMs = isLimited ? Math.max(backoffMs, retryAfterMs) : backoffMs
+      limitedAtMs = isLimited ? (limitedAtMs ?? performance.now()) : undefined
+      const resumeAtMs = performance.now() + pauseMs
+      if (!isTransient(error) || resumeAtMs - progressAtMs >= seconds * 1_000) throw error
+      if (isEndless && resumeAtMs - (limitedAtMs ?? Infinity) >= RATE_LIMITED_SECONDS_MAX * 1_000) throw error
       // Without a deadline the error is never thrown, so every new reason is printed.
       if (error.message !== reported && (isEndless || error instanceof NoResponseError)) {
         output.note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
         reported = error.message
       }
+      await delay(pauseMs)
     }
-    await delay(backoffMs)
     backoffMs = Math.min(backoffMs * 2, BACKOFF_MS.max)
   }
 }

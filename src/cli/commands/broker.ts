@@ -1,7 +1,8 @@
 import type { Command } from 'commander'
+import { withAdminOptions } from '../access/admin-options.ts'
 import { call, callJson } from '../http.ts'
 import { bytesText, table, type Output } from '../output.ts'
-import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { wholeNumber, type ClientOptions } from './client-options.ts'
 import type { BrokerJson } from './cluster.ts'
 import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
 
@@ -16,10 +17,10 @@ interface BrokerDetails extends BrokerJson {
 export function addCommand(program: Command, output: Output): void {
   const broker = program.command('broker').description('list, drain and remove brokers')
 
-  withClientOptions(broker.command('list').description('list the brokers and their load')).action(
+  withAdminOptions(broker.command('list').description('list the brokers and their load')).action(
     (options: ClientOptions) => list(options, output),
   )
-  withClientOptions(
+  withAdminOptions(
     broker
       .command('drain')
       .description('move all replicas off a broker and keep it in the cluster')
@@ -27,7 +28,7 @@ export function addCommand(program: Command, output: Output): void {
       .option('--undo', 'allow replicas on a drained broker again')
       .option('--wait', 'wait until the broker is empty'),
   ).action((id: number, options: WaitOptions & { undo?: boolean }) => drain(id, options, output))
-  withClientOptions(
+  withAdminOptions(
     broker
       .command('remove')
       .description('move all replicas off a broker and remove it from the cluster')

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { withAdminOptions } from '../access/admin-options.ts'
 import { call, callJson, type CallOptions } from '../http.ts'
 import { table, type Output } from '../output.ts'
 import { withClientOptions, type ClientOptions } from './client-options.ts'
@@ -21,7 +22,7 @@ export interface ClusterJson {
 }
 
 export function addCommand(program: Command, output: Output): void {
-  const command = withClientOptions(
+  const command = withAdminOptions(
     program.command('cluster').description('show the brokers and the controller'),
   )
   const show = async (text: (cluster: ClusterJson) => string) => {

@@ -1,5 +1,8 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
+import { clusterSecretToken } from '../../access/tokens.ts'
+import { useCredential } from '../access/credentials.ts'
+import { prepareAccess, type DevAccess } from '../dev/admin-key.ts'
 import { lockFolder } from '../dev/folder-lock.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { watchSlowStart } from '../dev/slow-start.ts'
@@ -41,7 +44,11 @@ export function addCommand(program: Command, output: Output): void {
       'first of the consecutive public ports; 0 picks free ports (default: 8080)',
       wholeNumber,
     )
-    .option('--host <host>', 'address to listen on for clients', '127.0.0.1')
+    .option(
+      '--host <host>',
+      'address to listen on for clients; beyond loopback, they need a key',
+      '127.0.0.1',
+    )
     .option('--data <folder>', 'data folder of the cluster', './data')
     .option('--memory <size>', 'memory budget per broker, such as 512MiB (default: 1GiB)')
     .option('--allowed-origins <list>', 'browser origins to allow in addition to localhost')
@@ -64,6 +71,8 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   try {
     const { cluster, notes } = await prepareCluster(folder, options)
     notes.forEach((text) => output.note(text))
+    const secret = Buffer.from(cluster.clusterSecret, 'hex')
+    useCredential(() => clusterSecretToken(secret))
     const reporter = options.json === true ? jsonReporter(output) : textReporter(output, options)
     const supervisor = new Supervisor(brokerSpecs(folder, cluster, options), {
       restartDelayMs: options.restart ? RESTART_DELAY_MS : undefined,
@@ -86,11 +95,12 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
       report: (sentence) => output.note(sentence),
     })
     try {
-      const isUp = await Promise.race([bringUp(supervisor), stopRequested.then(() => false)]).finally(() =>
-        slowStart.stop(),
-      )
-      if (isUp) {
-        reporter.ready(supervisor.running)
+      const access = await Promise.race([
+        bringUp(supervisor, folder, options.host),
+        stopRequested.then(() => undefined),
+      ]).finally(() => slowStart.stop())
+      if (access !== undefined) {
+        reporter.ready(supervisor.running, access)
         const watch = watchCluster(() => supervisor.running.map(({ url }) => url), {
           everyMs: 1_000,
           onChange: (change) => reporter.change(change),
@@ -108,14 +118,14 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   }
 }
 
-async function bringUp(supervisor: Supervisor): Promise<boolean> {
+async function bringUp(supervisor: Supervisor, folder: string, host: string): Promise<DevAccess> {
   await supervisor.start()
   await untilReady(supervisor.running, READY_TIMEOUT_MS)
-  return true
+  return prepareAccess(() => supervisor.running.map(({ url }) => url), folder, host)
 }
 
 interface Reporter {
-  ready(running: readonly RunningProcess[]): void
+  ready(running: readonly RunningProcess[], access: DevAccess): void
   event(event: BrokerEvent, running: readonly RunningProcess[]): void
   change(change: string): void
   stopping(): void
@@ -127,9 +137,9 @@ function jsonReporter(output: Output): Reporter {
   let isReady = false
   const report = (line: object): void => output.line(JSON.stringify(line))
   return {
-    ready(brokers) {
+    ready(brokers, access) {
       isReady = true
-      report({ ready: true, brokers })
+      report({ ready: true, brokers, access })
     },
     event(event, brokers) {
       if (isReady) report({ event: event.kind, id: event.id, pid: event.pid, brokers })
@@ -144,9 +154,9 @@ function textReporter(output: Output, options: DevOptions): Reporter {
   let isReady = false
   const report = (text: string): void => output.line(`${new Date().toLocaleTimeString('en-GB')}  ${text}`)
   return {
-    ready(running) {
+    ready(running, access) {
       isReady = true
-      output.line(welcomeText(running, options.data))
+      output.line(welcomeText(running, options.data, access))
     },
     event(event) {
       // During startup, the command's own success or failure reports these events.

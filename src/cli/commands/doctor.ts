@@ -1,12 +1,16 @@
+import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { loadConfig, type BrokerConfig } from '../../config.ts'
+import { applyAdminOptions } from '../access/admin-options.ts'
+import { whoAmI } from '../access/key-api.ts'
+import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
-import { probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
+import { CALL_TIMEOUT_MS, probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
 import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
-import { localUrl, NoResponseError } from '../http.ts'
+import { listenerUrl, NoResponseError } from '../http.ts'
 import { countText, outColors, type Output } from '../output.ts'
 import { withClientOptions, type ClientOptions } from './client-options.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
@@ -22,19 +26,13 @@ export function addCommand(program: Command, output: Output): void {
       .description('check this machine, the broker settings and the cluster for problems'),
   )
   const flags = addConfigFlags(command)
-  command.action(async (options: DoctorOptions) => {
-    const isUrlNamed = command.getOptionValueSource('url') !== 'default'
-    await examine(options, flags(), isUrlNamed, output)
-  })
+  command.action(() => examine(command, flags(), output))
 }
 
 /** Prints each finding as soon as it is known. Exits with `refused` if there is a problem. */
-async function examine(
-  options: DoctorOptions,
-  flags: ConfigFlags,
-  isUrlNamed: boolean,
-  output: Output,
-): Promise<void> {
+async function examine(command: Command, flags: ConfigFlags, output: Output): Promise<void> {
+  const options = command.opts<DoctorOptions>()
+  const isUrlNamed = command.getOptionValueSource('url') !== 'default'
   const findings: Finding[] = []
   const report = (found: readonly Finding[]): void => {
     findings.push(...found)
@@ -42,9 +40,10 @@ async function examine(
   }
   report([checkNode(process.versions.node), checkClock(Date.now())])
   const { config, isNamed, found } = settingsOf(options, flags)
-  report(found)
+  report([...found, ...checkStrayKeys(settingsTexts(options))])
+  if (config !== undefined) report(await applySettings(command, flags))
   if (config !== undefined) report(await examineMachine(config, isNamed ? config.brokerId : undefined))
-  report(await examineCluster(options.url, isUrlNamed))
+  report(await examineCluster(command.opts<DoctorOptions>().url, isUrlNamed))
   if (options.json === true) output.line(JSON.stringify(findings))
   const problems = findings.filter(({ level }) => level === 'problem')
   const warnings = findings.filter(({ level }) => level === 'warning')
@@ -88,8 +87,29 @@ function settingsOf(options: DoctorOptions, flags: ConfigFlags) {
   }
 }
 
+function settingsTexts({ config }: DoctorOptions): Record<string, string | undefined> {
+  const variables = Object.entries(process.env).filter(([name]) => /^SYNOD_(?!KEY$)/.test(name))
+  try {
+    if (config !== undefined) variables.push([config, readFileSync(config, 'utf8')])
+  } catch {
+    // The check of the settings reports an unreadable file.
+  }
+  return Object.fromEntries(variables)
+}
+
+/** With a broker's settings, the doctor asks that broker, as an administrator. */
+function applySettings(command: Command, flags: ConfigFlags): Promise<readonly Finding[]> {
+  return applyAdminOptions(command, flags).then(
+    () => [],
+    (error: unknown) => {
+      if (!(error instanceof CommandError)) throw error
+      return [problem('settings', error.message, error.hint ?? 'Correct the setting.')]
+    },
+  )
+}
+
 async function examineMachine(config: BrokerConfig, named: number | undefined): Promise<readonly Finding[]> {
-  const answering = await brokerAt(localUrl(config.public))
+  const answering = await brokerAt(listenerUrl(config.public))
   // A different broker on this port blocks the start like any other program.
   const broker = named === undefined || answering === String(named) ? answering : undefined
   return [
@@ -103,9 +123,11 @@ async function examineMachine(config: BrokerConfig, named: number | undefined): 
 /** An unreachable cluster is only a warning if the user gave no URL. */
 async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonly Finding[]> {
   try {
+    const access = checkCaller(await whoAmI(url, { timeoutMs: CALL_TIMEOUT_MS }))
+    if (access.level === 'problem') return [access]
     const cluster = await probeCluster(url)
     const partitions = await probePartitions(url)
-    return [...checkCluster(cluster), ...checkPartitions(partitions, cluster.brokers.length)]
+    return [access, ...checkCluster(cluster), ...checkPartitions(partitions, cluster.brokers.length)]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     const reason = error instanceof NoResponseError ? undefined : (await probeReadiness(url)).reason

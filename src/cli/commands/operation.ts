@@ -1,11 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
+import { withAdminOptions } from '../access/admin-options.ts'
+import { isDowngrade } from '../access/credentials.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
 import { progressBar } from '../progress-bar.ts'
 import { isTransient } from '../retry.ts'
 import { table, type Output } from '../output.ts'
-import { withClientOptions, type ClientOptions } from './client-options.ts'
+import type { ClientOptions } from './client-options.ts'
 
 export interface OperationJson {
   readonly id: string
@@ -38,11 +40,11 @@ export function addCommand(program: Command, output: Output): void {
     .command('operation')
     .description('list, wait for and cancel long-running operations')
 
-  withClientOptions(operation.command('list').description('list operations, newest first')).action(
+  withAdminOptions(operation.command('list').description('list operations, newest first')).action(
     (options: ClientOptions) => list(options, output),
   )
   const withId = (name: string, description: string): Command =>
-    withClientOptions(
+    withAdminOptions(
       operation.command(name).description(description).argument('<operation>', 'operation id', idOf),
     )
   withId('show', 'show an operation').action(async (id: string, options: ClientOptions) =>
@@ -158,7 +160,7 @@ async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
     const { items } = await callJson<{ items: readonly { url: string }[] }>(url, 'v1/brokers', {
       timeoutMs: POLL_TIMEOUT_MS,
     })
-    return [url, ...items.map((broker) => broker.url)]
+    return [url, ...items.map((broker) => broker.url).filter((other) => !isDowngrade(url, other))]
   } catch (error) {
     if (isTransient(error)) return [url]
     throw error

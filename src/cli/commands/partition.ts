@@ -1,8 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
+import { withAdminOptions } from '../access/admin-options.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
 import type { Output } from '../output.ts'
-import { wholeNumber, withClientOptions } from './client-options.ts'
+import { wholeNumber } from './client-options.ts'
 import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
 import { topicPath } from '../topic-api.ts'
 
@@ -16,7 +17,7 @@ export function addCommand(program: Command, output: Output): void {
     .command('partition')
     .description('move the replicas or the leadership of a partition')
 
-  withClientOptions(
+  withAdminOptions(
     partition
       .command('move')
       .description('move a partition to other brokers, or its leadership to another replica')

@@ -12,8 +12,9 @@ const RELEASE_PAUSE_MS = 1_000
 
 const HELP = `
 The command gets the record's value on standard input, and these variables:
-SYNOD_KEY, SYNOD_KEY_BASE64, SYNOD_TOPIC, SYNOD_PARTITION, SYNOD_OFFSET,
-SYNOD_ATTEMPT and SYNOD_URL. Its exit code decides what happens to the record:
+SYNOD_RECORD_KEY, SYNOD_RECORD_KEY_BASE64, SYNOD_TOPIC, SYNOD_PARTITION,
+SYNOD_OFFSET, SYNOD_ATTEMPT and SYNOD_URL. It inherits the worker's credentials
+(SYNOD_KEY). Its exit code decides what happens to the record:
   0      done
   75     released: it is tried again, and this attempt does not count
   other  failed: it is tried again, or parked after the group's attemptsMax

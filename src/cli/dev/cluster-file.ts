@@ -15,6 +15,8 @@ export interface DevClusterFile {
   readonly version: 1
   /** 64 hex digits. */
   readonly clusterSecret: string
+  /** The address on which the brokers last listened. Commands with --data need it. */
+  readonly host?: string
   readonly brokers: readonly DevBroker[]
 }
 
@@ -65,11 +67,11 @@ function parse(text: string): DevClusterFile | undefined {
     return undefined
   }
   if (typeof content !== 'object' || content === null) return undefined
-  const { version, clusterSecret, brokers } = content as Partial<Record<keyof DevClusterFile, unknown>>
+  const { version, clusterSecret, host, brokers } = content as Partial<Record<keyof DevClusterFile, unknown>>
   if (version !== 1 || typeof clusterSecret !== 'string' || !/^[0-9a-f]{64,}$/.test(clusterSecret))
     return undefined
   if (!Array.isArray(brokers) || brokers.length === 0 || !brokers.every(isBroker)) return undefined
-  return { version, clusterSecret, brokers }
+  return { version, clusterSecret, ...(typeof host === 'string' ? { host } : {}), brokers }
 }
 
 function isBroker(value: unknown): value is DevBroker {

@@ -52,6 +52,7 @@ export async function prepareCluster(folder: string, request: ClusterRequest): P
   const cluster: DevClusterFile = {
     version: 1,
     clusterSecret: before?.clusterSecret ?? newClusterSecret(),
+    ...(request.host === LOOPBACK ? {} : { host: request.host }),
     brokers,
   }
   if (JSON.stringify(cluster) !== JSON.stringify(before)) writeClusterFile(folder, cluster)

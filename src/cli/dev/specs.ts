@@ -45,7 +45,7 @@ export function brokerSpecs(
     const flags = [
       '--ready-json',
       '--auto-create-topics',
-      ...(isLoopback(host) ? [] : ['--insecure', '--insecure-plaintext']),
+      ...(isLoopback(host) ? [] : ['--insecure-plaintext']),
     ]
     return {
       id: String(id),

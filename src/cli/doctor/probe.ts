@@ -1,10 +1,12 @@
+import { isDowngrade } from '../access/credentials.ts'
+import { fetchTrust } from '../access/trust.ts'
 import { readCluster } from '../commands/cluster.ts'
-import { addressOf, call, ProblemError } from '../http.ts'
+import { addressOf, fetchFromBroker, ProblemError } from '../http.ts'
 import { getTopic, listTopicNames } from '../topic-api.ts'
 import type { ClusterView, Readiness } from './cluster.ts'
 import type { PartitionView } from './partitions.ts'
 
-const CALL_TIMEOUT_MS = 5_000
+export const CALL_TIMEOUT_MS = 5_000
 const TOPICS_AT_ONCE = 8
 
 /** Asks one broker about the cluster and each broker about itself. Errors: as `callJson`. */
@@ -12,14 +14,18 @@ export async function probeCluster(url: string): Promise<ClusterView> {
   const cluster = await readCluster(url, { timeoutMs: CALL_TIMEOUT_MS })
   const brokers = cluster.brokers.map(async (broker) => ({
     ...broker,
-    own: await probeReadiness(broker.url),
+    own: await probeReadiness(broker.url, isDowngrade(url, broker.url) ? fetchWithoutKey : fetchFromBroker),
   }))
   return { ...cluster, brokers: await Promise.all(brokers) }
 }
 
-export async function probeReadiness(url: string): Promise<Readiness> {
+function fetchWithoutKey(url: string | URL, init: RequestInit = {}): Promise<Response> {
+  return fetch(url, { ...init, ...fetchTrust() })
+}
+
+export async function probeReadiness(url: string, send = fetchFromBroker): Promise<Readiness> {
   try {
-    const response = await fetch(addressOf(url, 'readyz'), {
+    const response = await send(addressOf(url, 'readyz'), {
       signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
     })
     const body = (await response.json()) as { readonly reason?: string; readonly clockWarning?: string }
@@ -38,10 +44,12 @@ export async function probeReadiness(url: string): Promise<Readiness> {
   }
 }
 
-/** The id of the broker at this URL, if one responds. */
+/** The id of the broker at this URL, if one responds. Any program may listen there, so it gets no key. */
 export async function brokerAt(url: string): Promise<string | undefined> {
   try {
-    const response = await call(url, 'livez', { timeoutMs: CALL_TIMEOUT_MS })
+    const response = await fetchWithoutKey(addressOf(url, 'livez'), {
+      signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
+    })
     await response.body?.cancel()
     return response.headers.get('synod-broker') ?? undefined
   } catch {

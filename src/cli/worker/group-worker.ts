@@ -8,11 +8,13 @@ import {
 } from '../../../clients/typescript/src/client.ts'
 import { GROUP_MODES } from '../../types/group-settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
+import { credential, isDowngrade } from '../access/credentials.ts'
+import { tlsOptions } from '../access/trust.ts'
 import { POSITIONS, type ClientOptions } from '../commands/client-options.ts'
 import { readCluster } from '../commands/cluster.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { groupPath } from '../group/group-api.ts'
-import { callJson, ProblemError } from '../http.ts'
+import { callJson, fetchFromBroker, ProblemError } from '../http.ts'
 import { countText, type Output } from '../output.ts'
 import { getTopic } from '../topic-api.ts'
 import { GroupNotes } from './group-notes.ts'
@@ -27,6 +29,16 @@ const HINTS: Readonly<Record<string, string>> = {
   'group-config-differs': 'The mode of a group is fixed. Leave out --mode, or use another group.',
   'group-not-found': 'Create the group with `synod group create`.',
   'invalid-offset': `A position is ${POSITIONS}.`,
+}
+
+class BrokerSocket extends WebSocket {
+  constructor(url: string, protocol: string) {
+    const key = credential()
+    super(url, protocol, {
+      ...(tlsOptions() as object),
+      headers: key === undefined ? {} : { authorization: `Bearer ${key}` },
+    })
+  }
 }
 
 export function modeOption(): Option {
@@ -57,7 +69,11 @@ export async function runWorker(
     // The library would keep trying a wrong URL.
     const { partitions } = await getTopic(url, topic, { signal })
     const [urls, isNew] = await Promise.all([brokerUrls(options), isMissing(topic, options)])
-    const client = createSynodClient(urls, { WebSocket, onWarning: output.note })
+    const client = createSynodClient(urls, {
+      fetch: fetchFromBroker as typeof fetch,
+      WebSocket: BrokerSocket,
+      onWarning: output.note,
+    })
     const notes = new GroupNotes(client, { topic, name: group }, output)
     let brokerUrl = url
     let hasJoined = false
@@ -100,13 +116,19 @@ export async function runWorker(
 
 /** `url`, then the other brokers that respond. Behind a tunnel, their addresses could lead to a different cluster. */
 async function brokerUrls({ url, signal }: WorkerOptions): Promise<string[]> {
-  const { id, brokers } = await readCluster(url, { signal })
-  const probes = brokers.map((broker) =>
-    callJson<{ id: string }>(broker.url, 'v1/cluster', { signal, timeoutMs: PROBE_TIMEOUT_MS }).then(
-      (cluster) => (cluster.id === id ? [broker.url] : []),
-      () => [],
-    ),
-  )
+  const { id, brokers } = await readCluster(url, { signal }).catch((error: unknown) => {
+    // An anonymous caller may not list the brokers.
+    if (error instanceof ProblemError && error.status === 401) return { id: '', brokers: [] }
+    throw error
+  })
+  const probes = brokers
+    .filter((broker) => !isDowngrade(url, broker.url))
+    .map((broker) =>
+      callJson<{ id: string }>(broker.url, 'v1/cluster', { signal, timeoutMs: PROBE_TIMEOUT_MS }).then(
+        (cluster) => (cluster.id === id ? [broker.url] : []),
+        () => [],
+      ),
+    )
   return [...new Set([url, ...(await Promise.all(probes)).flat()])]
 }
 

@@ -68,6 +68,7 @@ export class RecordCommand {
 
   async #spawn(record: GroupRecord, brokerUrl: string) {
     const child = spawn(this.#program, this.#args, {
+      // The command inherits SYNOD_KEY and SYNOD_CA_FILE, so that it can call the cluster like its worker.
       env: { ...process.env, ...environmentOf(record), SYNOD_URL: brokerUrl },
       stdio: ['pipe', this.#options.json === true ? process.stderr : 'inherit', 'pipe'],
       // In its own process group, the command does not get the terminal's Ctrl-C and can finish.
@@ -123,8 +124,8 @@ function environmentOf(record: GroupRecord): Record<string, string> {
     SYNOD_OFFSET: String(offset),
     SYNOD_ATTEMPT: String(attempt),
     // A variable cannot hold NUL.
-    SYNOD_KEY: key.includes('\0') ? '' : key,
-    SYNOD_KEY_BASE64: Buffer.from(keyBytesOf(record) ?? []).toString('base64'),
+    SYNOD_RECORD_KEY: key.includes('\0') ? '' : key,
+    SYNOD_RECORD_KEY_BASE64: Buffer.from(keyBytesOf(record) ?? []).toString('base64'),
   }
 }
 

@@ -94,7 +94,7 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
   async 'work passes the exact value and the variables to its command'(t, url) {
     const records = [`{"key":"ada","value":${LONG_NUMBER}}`, '{"key":"\\u0000","base64":"AP8="}', '{}']
     const script =
-      'cat > $SYNOD_OFFSET; echo "$SYNOD_TOPIC $SYNOD_PARTITION $SYNOD_ATTEMPT $SYNOD_KEY/$SYNOD_KEY_BASE64"'
+      'cat > $SYNOD_OFFSET; echo "$SYNOD_TOPIC $SYNOD_PARTITION $SYNOD_ATTEMPT $SYNOD_RECORD_KEY/$SYNOD_RECORD_KEY_BASE64"'
     const scene = await openScene(t, url, 'orders', records, script)
     const worker = scene.synod('work orders --group mailer -- ./send-mail')
     await worker.prints(/0@2 done/)

@@ -1,0 +1,66 @@
+import { InvalidArgumentError, Option } from 'commander'
+import { GRANT, GRANT_HINT } from '../../access/grants.ts'
+import type { Limits } from '../../access/principal.ts'
+
+const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const UNITS_BYTES: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
+const LIMIT_NAMES = Object.keys({
+  requestsPerSecond: true,
+  produceBytesPerSecond: true,
+  readBytesPerSecond: true,
+  streams: true,
+  partitions: true,
+} satisfies Record<keyof Limits, true>)
+
+export type LimitChanges = Readonly<Record<string, number | null>>
+
+export const GRANTS_HELP = `
+Grants:
+  read:TOPICS     read records
+  produce:TOPICS  append records
+  manage:TOPICS   create, change, trim and delete topics
+  join:GROUPS     be a member of consumer groups; also needs read
+  observe         see brokers, operations, metrics and the settings of topics
+  operate         observe, move partitions, and drain and remove brokers
+  admin           everything, including keys
+TOPICS and GROUPS are a name, or a prefix with an asterisk: 'read:orders-*'.
+
+Limits:
+  ${LIMIT_NAMES.join(', ')}`
+
+export function grantOption(flag: string, description: string): Option {
+  return new Option(`${flag} <grant>`, `${description}; can be repeated`).argParser(
+    (text, before: readonly string[] | undefined) => {
+      const grants = text.split(/[\s,]+/)
+      if (!grants.every((grant) => GRANT.test(grant))) throw new InvalidArgumentError(GRANT_HINT)
+      return [...new Set([...(before ?? []), ...grants])]
+    },
+  )
+}
+
+export function limitOption(): Option {
+  const description = 'a limit, such as produceBytesPerSecond=1MiB or streams=none; can be repeated'
+  return new Option('--limit <name=value>', description).argParser(
+    (text, before: LimitChanges | undefined) => {
+      const [, name = '', count, unit = ''] = /^(\w+)=(?:none|([1-9]\d{0,14})([KMG]iB)?)$/.exec(text) ?? []
+      if (!LIMIT_NAMES.includes(name))
+        throw new InvalidArgumentError(`Use NAME=NUMBER or NAME=none, with one of ${LIMIT_NAMES.join(', ')}.`)
+      return { ...before, [name]: count === undefined ? null : Number(count) * (UNITS_BYTES[unit] ?? 1) }
+    },
+  )
+}
+
+/** '15m' -> 900_000. */
+export function durationMs(text: string): number {
+  const [, count, unit = ''] = /^([1-9]\d{0,4})([smhd])$/.exec(text) ?? []
+  if (count === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
+  return Number(count) * UNITS_MS[unit]!
+}
+
+/** Parses a duration from now or a date into an RFC 3339 time, and keeps 'never'. */
+export function expiry(text: string): string {
+  if (text === 'never') return text
+  const atMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Date.now() + durationMs(text)
+  if (Number.isNaN(atMs)) throw new InvalidArgumentError('Use a date such as 2030-01-31.')
+  return new Date(atMs).toISOString()
+}
