@@ -2,7 +2,7 @@ asyncapi: 3.0.0
 info:
   title: Synod sessions
   version: 0.1.0
-  description: "A session carries many subscriptions and produce requests on one WebSocket. The first frame is `welcome`. Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), then the raw record values. In client frames, an optional field that is null counts as omitted. Clients must accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`)."
+  description: "A session carries many subscriptions and produce requests on one WebSocket. The broker’s first frame is `welcome`. If the session needs credentials and its handshake had none, the client sends `auth` before that. Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), then the raw record values. In client frames, an optional field that is null counts as omitted. Clients must accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`)."
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -30,7 +30,10 @@ channels:
       - 4100: a temporary error occurred: reconnect with backoff
       - 4101: no traffic in either direction for 40 s: reconnect with backoff
       - 4102: the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker
+      - 4103: the token has expired, or `auth` did not arrive within 5 s: reconnect with a new token
       - 4500: the client sent an invalid frame: fix it before reconnecting
+      - 4501: the credentials are missing, wrong or revoked: get others before reconnecting
+      - 4503: a simple subscription has lost its grant: ask an administrator for it
       - 4504: none of the offered subprotocols is supported: offer a supported one
       - 4505: more subscriptions than `welcome` allows: open another session for them
       - 4506: another instance took over a producer of this session, or the member of this simple subscription: stop
@@ -54,6 +57,8 @@ channels:
         $ref: "#/components/messages/ack"
       release:
         $ref: "#/components/messages/release"
+      auth:
+        $ref: "#/components/messages/auth"
       binaryProduce:
         $ref: "#/components/messages/binaryProduce"
       welcome:
@@ -84,6 +89,10 @@ channels:
         $ref: "#/components/messages/revoking"
       revoked:
         $ref: "#/components/messages/revoked"
+      authenticated:
+        $ref: "#/components/messages/authenticated"
+      expiring:
+        $ref: "#/components/messages/expiring"
       binaryRecords:
         $ref: "#/components/messages/binaryRecords"
 operations:
@@ -102,6 +111,7 @@ operations:
       - $ref: "#/channels/session/messages/ping"
       - $ref: "#/channels/session/messages/ack"
       - $ref: "#/channels/session/messages/release"
+      - $ref: "#/channels/session/messages/auth"
       - $ref: "#/channels/session/messages/binaryProduce"
   brokerSends:
     action: send
@@ -124,6 +134,8 @@ operations:
       - $ref: "#/channels/session/messages/assigned"
       - $ref: "#/channels/session/messages/revoking"
       - $ref: "#/channels/session/messages/revoked"
+      - $ref: "#/channels/session/messages/authenticated"
+      - $ref: "#/channels/session/messages/expiring"
       - $ref: "#/channels/session/messages/binaryRecords"
 components:
   messages:
@@ -229,6 +241,17 @@ components:
             sid: b
             partitions:
               - partition: 0
+    auth:
+      name: auth
+      title: auth
+      payload:
+        $ref: "#/components/schemas/AuthFrame"
+      examples:
+        - name: auth
+          payload:
+            type: auth
+            id: "7"
+            token: the-key-or-token
     binaryProduce:
       name: binaryProduce
       title: binaryProduce
@@ -304,6 +327,16 @@ components:
       title: revoked
       payload:
         $ref: "#/components/schemas/RevokedFrame"
+    authenticated:
+      name: authenticated
+      title: authenticated
+      payload:
+        $ref: "#/components/schemas/AuthenticatedFrame"
+    expiring:
+      name: expiring
+      title: expiring
+      payload:
+        $ref: "#/components/schemas/ExpiringFrame"
     binaryRecords:
       name: binaryRecords
       title: binaryRecords
@@ -482,6 +515,57 @@ components:
         - partitions
       additionalProperties: false
       description: The member now also owns these partitions. With an unchanged fence, this cancels `revoking`.
+    AuthFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - auth
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        token:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: A key, a token or a JWT.
+      required:
+        - type
+        - id
+        - token
+      additionalProperties: false
+      description: Gives the session its credentials, or renews them for the same principal. The response is `authenticated` or `error`. If the handshake had no credentials and the cluster needs some, this must be the first frame.
+    AuthenticatedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - authenticated
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        principal:
+          type: string
+          description: Who the caller is.
+          example: key:KijqdREQEUr1
+        expiresInMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the credentials expire. Omitted if they never do.
+          format: int64
+      required:
+        - type
+        - id
+        - principal
+      additionalProperties: false
+      description: The session now uses the credentials of `auth`.
     BinaryProduceFrame:
       type: object
       properties:
@@ -811,6 +895,24 @@ components:
         - problem
       additionalProperties: false
       description: "With `id`: that request failed. With `sid`: that subscription has ended, and all others continue."
+    ExpiringFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - expiring
+        inMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the credentials expire.
+          format: int64
+      required:
+        - type
+        - inMs
+      additionalProperties: false
+      description: The credentials expire soon. Send `auth` with new ones, or the session will be closed.
     GoawayFrame:
       type: object
       properties:
@@ -1768,4 +1870,4 @@ components:
         - heartbeatMs
         - limits
       additionalProperties: false
-      description: The first frame.
+      description: The first frame. A session that needs credentials gets it after its `auth`.

@@ -500,6 +500,29 @@ components:
       required:
         - partition
       additionalProperties: false
+    AuthFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - auth
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        token:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: A key, a token or a JWT.
+      required:
+        - type
+        - id
+        - token
+      additionalProperties: false
+      description: Gives the session its credentials, or renews them for the same principal. The response is `authenticated` or `error`. If the handshake had no credentials and the cluster needs some, this must be the first frame.
     WelcomeFrame:
       type: object
       properties:
@@ -558,7 +581,7 @@ components:
         - heartbeatMs
         - limits
       additionalProperties: false
-      description: The first frame.
+      description: The first frame. A session that needs credentials gets it after its `auth`.
     SubscribedFrame:
       type: object
       properties:
@@ -1309,6 +1332,52 @@ components:
         - reason
       additionalProperties: false
       description: The member no longer owns these partitions. Stop working on their records.
+    AuthenticatedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - authenticated
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        principal:
+          type: string
+          description: Who the caller is.
+          example: key:KijqdREQEUr1
+        expiresInMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the credentials expire. Omitted if they never do.
+          format: int64
+      required:
+        - type
+        - id
+        - principal
+      additionalProperties: false
+      description: The session now uses the credentials of `auth`.
+    ExpiringFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - expiring
+        inMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the credentials expire.
+          format: int64
+      required:
+        - type
+        - inMs
+      additionalProperties: false
+      description: The credentials expire soon. Send `auth` with new ones, or the session will be closed.
     BinaryProduceFrame:
       type: object
       properties:

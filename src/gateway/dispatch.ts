@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
-import { UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
+import { UNKNOWN_CALLER } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
 import { invariant } from '../types/invariant.ts'
 import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
@@ -12,7 +12,7 @@ import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/byte-budget.ts'
-import { admit, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
+import { admit, admitAgain, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
 import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
@@ -25,11 +25,8 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
-/** The context before the dispatcher has filled in `params` and `principal`. */
-type UnroutedContext = Omit<RequestContext, 'params' | 'principal'> & {
-  params: readonly string[]
-  principal: Principal
-}
+/** The context while the dispatcher fills in `params`, `rule` and `principal`. */
+type UnroutedContext = { -readonly [Name in keyof RequestContext]: RequestContext[Name] }
 
 /** Routes each request to its endpoint, and turns errors into problem documents. */
 export class Dispatcher {
@@ -61,7 +58,7 @@ export class Dispatcher {
   dispatch(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const requestId = this.newRequestId()
     const [path, search] = splitTarget(request.url ?? '/')
-    const { ports, options, closing, responses, ingests } = this.#gateway
+    const { ports, options, closing, responses, ingests, longRequests } = this.#gateway
     const host = request.headers.host ?? 'localhost'
     // No spread here: copying objects cost 5% of the leader's CPU time.
     const context: UnroutedContext = {
@@ -70,11 +67,13 @@ export class Dispatcher {
       closing,
       responses,
       ingests,
+      longRequests,
       requestId,
       path,
       search,
       params: NO_PARAMS,
       principal: UNKNOWN_CALLER,
+      rule: 'public',
       host,
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
@@ -118,15 +117,19 @@ export class Dispatcher {
     context.principal = admitted instanceof Promise ? await admitted : admitted
     const query = parseQuery(context.search, queryNames)
     context.params = params
+    context.rule = endpoint.route.access
     const parts = this.produceParts
     if (endpoint.route.request?.body !== undefined) checkEncoding(request)
     if (endpoint.body === undefined)
       return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
 
     if (isProduce) parts.admission.check(Number(request.headers['content-length'] ?? 0))
+    const { changeCount } = context.longRequests
     const body = await this.#readBody(request, response, endpoint.body, awaitsContinue)
     let leave: (() => void) | undefined
     try {
+      // A client could send the headers early, and the body after its key was revoked.
+      if (context.longRequests.changeCount !== changeCount) admitAgain(context)
       if (isProduce) leave = parts.admission.enter(body.bytes.length)
       if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
       await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })

@@ -24,6 +24,7 @@ import {
   type ConnectionErrorParts,
 } from './server/http-connection.ts'
 import { refusePlaintext } from './server/plaintext.ts'
+import { LongRequests } from './server/long-requests.ts'
 import { BodyReader } from './server/request.ts'
 import { UpgradeHandler } from './ws/subscribe.ts'
 
@@ -53,6 +54,7 @@ export class Gateway {
   readonly #dispatcher: Dispatcher
   readonly #connections: ConnectionTracker
   readonly #unfinished: ByteBudget
+  readonly #longRequests: LongRequests
   readonly #server: Server
   readonly #listener: Listener
   readonly #subscribe: UpgradeHandler
@@ -71,7 +73,9 @@ export class Gateway {
     this.#ingests = new ByteBudget(options.ingestBytesMax)
     const ingests = this.#ingests
     this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
-    const context: GatewayContext = { ports, options, closing: this.#closing.signal, responses, ingests }
+    const longRequests = (this.#longRequests = new LongRequests(ports))
+    const closing = this.#closing.signal
+    const context: GatewayContext = { ports, options, closing, responses, ingests, longRequests }
     const origins = new OriginGuard(context)
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
@@ -98,6 +102,7 @@ export class Gateway {
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
       this.#connections.sweep()
+      longRequests.sweep()
     }, options.sweepMs)
     this.#sweep.unref()
   }
@@ -190,5 +195,6 @@ export class Gateway {
     clearInterval(idleCheck)
     clearTimeout(cutOff)
     clearInterval(this.#sweep)
+    this.#longRequests.close()
   }
 }

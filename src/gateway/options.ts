@@ -47,7 +47,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   /** After this time, a body must arrive at `bodyBytesPerSecondMin` or faster. */
   bodyGraceMs: 5_000,
   bodyBytesPerSecondMin: 1_024,
-  /** How often the gateway checks for slow requests and stalled responses. */
+  /** How often the gateway checks for slow requests, stalled responses and expired credentials. */
   sweepMs: 1_000,
   /** A connection is closed if its response makes no progress for this long. */
   responseStallMs: STALL_MS_MAX,
@@ -61,6 +61,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   sessionUnfinishedBytesMax: 64 * MIB,
   /** Open WebSocket subscriptions and sessions, including handshakes. Further ones get 503. */
   subscribersMax: 20_000,
+  /** Sessions that have yet to send their `auth` frame. Further ones get 503. */
+  unauthenticatedSessionsMax: 1_000,
   stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
 }
 

@@ -5,6 +5,7 @@ import { ByteBudget } from '../../src/gateway/server/byte-budget.ts'
 import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus } from '../../src/types/status.ts'
+import { LongRequests } from '../../src/gateway/server/long-requests.ts'
 import { openAccess } from '../support/access.ts'
 import { pluck } from '../support/lists.ts'
 import { FakeLog } from './fake-log.ts'
@@ -111,7 +112,9 @@ export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestCo
     closing: new AbortController().signal,
     responses: new ByteBudget(1024),
     ingests: new ByteBudget(1024),
+    longRequests: new LongRequests(ports),
     requestId: 'r1',
+    rule: 'anyone',
     principal: ports.access.resolve({ kind: 'anonymous', isRemote: false }),
     path: '/',
     search: '',

@@ -26,6 +26,7 @@ const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   unsubscribe: { type: 'unsubscribe', id: '5', sid: 'a' },
   ack: { type: 'ack', id: '6', sid: 'b', positions: [{ partition: 0, nextOffset: 1 }] },
   release: { type: 'release', sid: 'b', partitions: [{ partition: 0 }] },
+  auth: { type: 'auth', id: '7', token: 'the-key-or-token' },
 }
 
 function exampleOf(name: string): object {
@@ -41,8 +42,9 @@ export function asyncapiDocument(): object {
       title: 'Synod sessions',
       version: VERSION,
       description:
-        'A session carries many subscriptions and produce requests on one WebSocket. The first frame is ' +
-        '`welcome`. Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +
+        'A session carries many subscriptions and produce requests on one WebSocket. The broker’s first frame is ' +
+        '`welcome`. If the session needs credentials and its handshake had none, the client sends `auth` before that. ' +
+        'Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +
         'In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), ' +
         'then the raw record values. In client frames, an optional field that is null counts as omitted.' +
         ` Clients must accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`).`,

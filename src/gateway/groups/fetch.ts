@@ -5,14 +5,15 @@ import type { Fetched, FetchRequest, GroupRef, Settlement } from '../../types/co
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
 import { encodeFairly } from '../follow/fair-scheduler.ts'
 import { createOnFirstUse } from '../follow/group-lookup.ts'
-import { draining } from '../problem.ts'
 import { idempotencyKeyOf } from '../records/append.ts'
 import { DELAY_MS_MAX, leasedRecordJson, recordIdText } from '../records/group-fields.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../records/page-bounds.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import { reserveUntilSent } from '../server/byte-budget.ts'
+import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
 import { choice, ClientGone, duration, wholeNumber, type Query } from '../server/request.ts'
 import { sendResponse, type FullResponse } from '../server/response.ts'
 import { groupRef } from './group-ref.ts'
@@ -34,14 +35,20 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
     context: RequestContext,
     { query }: { readonly query: Query },
   ): Promise<void> => {
-    const wanted = parseFetch(request, query, defaultLimit, disconnectSignal(response, context.closing))
+    const ended = watchRequest(context, response, 'poll')
+    const wanted = parseFetch(request, query, defaultLimit, disconnectSignal(response, ended))
     const ref = await groupRef(context)
-    if (context.closing.aborted) throw draining()
-    const fetched = await fetchOrCreate(context, ref, wanted, query.get('from'))
+    ended.throwIfAborted()
+    const fetched = await fetchOrCreate(context, ref, wanted, query.get('from')).catch((error: unknown) => {
+      // A wait that was cancelled for a lost right must report that cause.
+      admitAgain(context)
+      throw error
+    })
     try {
       const byteCount = fetched.records.reduce((sum, { record }) => sum + record.value.byteLength, 0)
       const full = await encodeFairly(context.responses, byteCount, () => format(fetched, ref.topic.name))
       if (response.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
+      admitAgain(context)
       reserveUntilSent(context.responses, response, full.body.length)
       sendResponse(response, full)
     } catch (error) {

@@ -8,10 +8,11 @@ import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import type { ReadTarget } from '../follow/target.ts'
-import { draining, toProblem, type Problem } from '../problem.ts'
+import { toProblem, type Problem } from '../problem.ts'
 import { recordJson } from '../records/record-json.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, streamHeaders } from '../server/response.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
@@ -74,7 +75,8 @@ async function follow(
   let start = await find(fromOf(request, query))
   if (redirected(response, context, { query, topic: start.target.topic, partitions: start.starts.keys() }))
     return
-  if (context.closing.aborted) throw draining()
+  const ended = watchRequest(context, response, 'stream')
+  ended.throwIfAborted()
   response.writeHead(200, HEADERS)
   if (request.method === 'HEAD') return void response.end()
   const left = disconnectSignal(response)
@@ -94,6 +96,7 @@ async function follow(
       timers,
       pieces,
       left,
+      ended,
       heartbeat: ': hb\n\n',
     })
     if (problem === undefined) return void response.end()

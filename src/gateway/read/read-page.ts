@@ -14,8 +14,10 @@ import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/p
 import { recordJson } from '../records/record-json.ts'
 import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
+import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson, sendResponse } from '../server/response.ts'
 
@@ -49,7 +51,8 @@ export async function readPage(
   const end = endOf(query, topic, partition)
   const untilOffset = end === undefined ? Infinity : await offsetOf(end)
   const longestWaitMs = fromOffset < untilOffset ? waitMs : 0
-  const signal = longestWaitMs === 0 ? undefined : disconnectSignal(response, context.closing)
+  const signal =
+    longestWaitMs === 0 ? undefined : disconnectSignal(response, watchRequest(context, response, 'poll'))
   const read = (longestMs: number) =>
     context.ports.log.read({
       topic,
@@ -62,7 +65,7 @@ export async function readPage(
     })
   try {
     const result = await read(longestWaitMs).catch((error: unknown) => {
-      // If a shutdown or half-close interrupts the wait, respond with the records that are available now.
+      // If the wait is interrupted, respond with the records that are available now.
       if (signal?.aborted === true && !response.destroyed && !(error instanceof SynodError)) return read(0)
       throw error
     })
@@ -75,6 +78,7 @@ export async function readPage(
       pageOf(topic, partition, { range, result, bounds, caching }),
     )
     if (response.destroyed) return
+    admitAgain(context)
     if (isNotModified(request, page.headers))
       return sendResponse(response, { status: 304, headers: page.headers, body: '' })
     reserveUntilSent(context.responses, response, page.body.length)

@@ -7,6 +7,7 @@ import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified } from '../server/caching.ts'
+import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendResponse } from '../server/response.ts'
@@ -27,6 +28,7 @@ export async function readRecord(
   const freshness = freshnessOf(request, query)(partition)
   const bounds = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined, freshness }
   const result = await context.ports.log.read({ topic, partition, fromOffset, ...bounds })
+  admitAgain(context)
   const record = recordsFrom(result, fromOffset).next().value as StoredRecord | undefined
   if (record === undefined)
     throw new SynodError('offset-out-of-range', `Partition ${partition} ends at ${result.highWatermark}.`, {

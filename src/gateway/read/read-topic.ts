@@ -17,8 +17,10 @@ import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
+import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson } from '../server/response.ts'
 import { recordsFrom } from './read-page.ts'
@@ -50,10 +52,12 @@ export async function readTopic(
   }
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
-    await awaitAny(log, reads, { waitMs, signal: disconnectSignal(response, context.closing) })
+    const signal = disconnectSignal(response, watchRequest(context, response, 'poll'))
+    await awaitAny(log, reads, { waitMs, signal })
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return
+  admitAgain(context)
   reserveUntilSent(context.responses, response, page.body.length)
   sendJson(response, 200, page.body)
 }

@@ -5,7 +5,7 @@ import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
-import { draining, toProblem, type Problem } from '../problem.ts'
+import { toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
 import type { Query } from '../server/request.ts'
@@ -26,6 +26,8 @@ export interface StreamOptions {
   readonly pieces: (chunk: Chunk) => Iterable<Buffer | string>
   /** Aborts when the client leaves; undefined for a stream that ends by itself. */
   readonly left: AbortSignal | undefined
+  /** From `watchRequest`. */
+  readonly ended: AbortSignal
   /** Written after every `HEARTBEAT_MS` without data. */
   readonly heartbeat: string
 }
@@ -39,25 +41,25 @@ export async function streamRecords(
   response: ServerResponse,
   options: StreamOptions,
 ): Promise<Problem | undefined> {
-  const { context, left } = options
+  const { context, left, ended } = options
   const stop = (): void => follower.stop()
   response.once('close', stop)
   if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
   left?.addEventListener('abort', stop)
-  if (left?.aborted === true || context.closing.aborted) stop()
-  context.closing.addEventListener('abort', stop)
+  if (left?.aborted === true || ended.aborted) stop()
+  ended.addEventListener('abort', stop)
   const heartbeat = startHeartbeat(response, options)
   try {
     for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
       const readAtMs = performance.now()
       const turn = READER_SCHEDULER.enter(chunk.byteLength)
       if (turn !== undefined) await turn
-      if (response.destroyed) break
-      await write(response, options.pieces(chunk))
+      if (response.destroyed || ended.aborted) break
+      await write(response, options.pieces(chunk), ended)
       context.options.stages.fanOut(performance.now() - readAtMs)
       heartbeat.start()
     }
-    if (context.closing.aborted) throw draining()
+    ended.throwIfAborted()
     return undefined
   } catch (error) {
     if (!(error instanceof SynodError))
@@ -66,20 +68,24 @@ export async function streamRecords(
   } finally {
     heartbeat.stop()
     follower.stop()
-    context.closing.removeEventListener('abort', stop)
+    ended.removeEventListener('abort', stop)
     response.off('close', stop)
     left?.removeEventListener('abort', stop)
   }
 }
 
-async function write(response: ServerResponse, pieces: Iterable<Buffer | string>): Promise<void> {
+async function write(
+  response: ServerResponse,
+  pieces: Iterable<Buffer | string>,
+  ended: AbortSignal,
+): Promise<void> {
   response.cork()
   for (const piece of pieces) {
     response.write(piece)
     if (response.writableLength < WAITING_BYTES_MAX) continue
     response.uncork()
     if (response.writableNeedDrain) await drained(response)
-    if (response.destroyed) return
+    if (response.destroyed || ended.aborted) return
     response.cork()
   }
   response.uncork()

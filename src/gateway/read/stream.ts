@@ -6,9 +6,9 @@ import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import { draining } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
 import { choice } from '../server/request.ts'
 import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
 import { streamRecords, type StreamInput } from './stream-records.ts'
@@ -37,7 +37,8 @@ export async function handleStream(
   const wanted = freshnessOf(request, query)
   const ends = follows ? undefined : await resolvePlan(log, atLatest(target), timers, wanted)
   const starts = await resolvePlan(log, target, timers, wanted)
-  if (context.closing.aborted) throw draining()
+  const ended = watchRequest(context, response, 'stream')
+  ended.throwIfAborted()
   const follower = new TopicFollower(log, target.topic, starts, {
     ends,
     bytesMax: CHUNK_BYTES_MAX,
@@ -57,6 +58,7 @@ export async function handleStream(
     timers,
     pieces: (chunk) => lines(topicName, chunk),
     left: follows ? disconnectSignal(response) : undefined,
+    ended,
     heartbeat: '\n',
   })
   if (problem === undefined) response.end()

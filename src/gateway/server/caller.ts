@@ -9,6 +9,7 @@ import { SynodError } from '../../errors.ts'
 import { isLoopback } from '../../types/loopback.ts'
 import type { Ports } from '../ports.ts'
 import type { Problem } from '../problem.ts'
+import type { RequestContext } from './context.ts'
 
 /**
  * What an operation asks of its caller: a requirement, or one of these:
@@ -17,6 +18,12 @@ import type { Problem } from '../problem.ts'
  * - `credentials`: valid credentials with any grants.
  */
 export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials'
+
+/** A requirement, and the names that it applies to. */
+export interface Need {
+  readonly requirement: Requirement
+  readonly target: Target
+}
 
 /** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
 export class RequestCaller implements Caller {
@@ -66,14 +73,20 @@ export function admit(
   const caller = new RequestCaller(request)
   if (rule === 'public') return identifyIfPossible(ports, caller)
   const found = ports.access.identify(caller)
-  if (found instanceof Promise) return found.then((principal) => check(principal, rule, target))
-  return check(found, rule, target)
+  if (found instanceof Promise) return found.then((principal) => checkRule(principal, rule, target))
+  return checkRule(found, rule, target)
 }
 
-function check(principal: Principal, rule: Exclude<AccessRule, 'public'>, target: Target): Principal {
+/** Errors: 'unauthenticated', 'forbidden'. */
+export function checkRule(principal: Principal, rule: AccessRule, target: Target): Principal {
   if (rule === 'credentials') requireCredentials(principal)
-  else if (rule !== 'anyone') authorize(principal, rule, target)
+  else if (rule !== 'anyone' && rule !== 'public') authorize(principal, rule, target)
   return principal
+}
+
+/** Repeats the check of `admit` for a request that has waited since. Errors: those of `admit`. */
+export function admitAgain({ ports, principal, rule, params }: RequestContext): void {
+  checkRule(ports.access.resolve(principal.identity), rule, { topic: params[0], group: params[1] })
 }
 
 /** A probe must respond at once, even while the broker starts. */

@@ -2,6 +2,8 @@ import type { Principal } from '../../access/principal.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import type { ByteBudget } from './byte-budget.ts'
+import type { AccessRule } from './caller.ts'
+import type { LongRequests } from './long-requests.ts'
 
 /** State that all handlers of a gateway share. */
 export interface GatewayContext {
@@ -13,6 +15,7 @@ export interface GatewayContext {
   readonly responses: ByteBudget
   /** Memory for ingest lines. */
   readonly ingests: ByteBudget
+  readonly longRequests: LongRequests
 }
 
 /**
@@ -21,8 +24,10 @@ export interface GatewayContext {
  */
 export interface RequestContext extends GatewayContext {
   readonly requestId: string
-  /** The dispatcher has already checked it against the route's `access`. */
+  /** The dispatcher has already checked it against `rule`. */
   readonly principal: Principal
+  /** The route's `access`. */
+  readonly rule: AccessRule
   /** The path of the request, without the query: the `instance` of its problems. */
   readonly path: string
   /** The raw query string, without the question mark. */

@@ -103,22 +103,21 @@ export class ConnectionTracker {
 const ABORTED: unknown = AbortSignal.abort().reason
 
 /**
- * Aborts when the client disconnects or half-closes, or when `closing` aborts. A half-closed client may still read, but
+ * Aborts when the client disconnects or half-closes, or when `ended` aborts. A half-closed client may still read, but
  * it looks the same as one that has left, so open-ended waits must stop.
- * `AbortSignal.any` is avoided: it would leak memory on the long-lived `closing` signal with each request.
  */
-export function disconnectSignal(response: ServerResponse, closing?: AbortSignal): AbortSignal {
+export function disconnectSignal(response: ServerResponse, ended?: AbortSignal): AbortSignal {
   const { socket } = response.req
   const left = new AbortController()
   const abort = (): void => left.abort(ABORTED)
-  if (socket.readableEnded || response.destroyed || closing?.aborted === true) abort()
+  if (socket.readableEnded || response.destroyed || ended?.aborted === true) abort()
   // No 'close' event will follow, so the listeners below would leak.
   if (response.destroyed) return left.signal
   socket.once('end', abort)
-  closing?.addEventListener('abort', abort)
+  ended?.addEventListener('abort', abort)
   response.once('close', () => {
     socket.off('end', abort)
-    closing?.removeEventListener('abort', abort)
+    ended?.removeEventListener('abort', abort)
     abort()
   })
   return left.signal

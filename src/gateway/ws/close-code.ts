@@ -9,7 +9,10 @@ export const CLOSE_CODE = {
   FAILED: 4100,
   SILENT: 4101,
   NO_QUORUM: 4102,
+  EXPIRED: 4103,
   BAD_FRAME: 4500,
+  UNAUTHENTICATED: 4501,
+  FORBIDDEN: 4503,
   SUBPROTOCOL: 4504,
   TOO_MANY_SUBSCRIPTIONS: 4505,
   FENCED: 4506,
@@ -25,7 +28,10 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   SILENT: 'no traffic in either direction for 40 s: reconnect with backoff',
   NO_QUORUM:
     'the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker',
+  EXPIRED: 'the token has expired, or `auth` did not arrive within 5 s: reconnect with a new token',
   BAD_FRAME: 'the client sent an invalid frame: fix it before reconnecting',
+  UNAUTHENTICATED: 'the credentials are missing, wrong or revoked: get others before reconnecting',
+  FORBIDDEN: 'a simple subscription has lost its grant: ask an administrator for it',
   SUBPROTOCOL: 'none of the offered subprotocols is supported: offer a supported one',
   TOO_MANY_SUBSCRIPTIONS: 'more subscriptions than `welcome` allows: open another session for them',
   FENCED:
@@ -43,13 +49,16 @@ export function isUnconfirmed(error: unknown): boolean {
   return error instanceof SynodError && error.code === 'outcome-unknown'
 }
 
-/** The close code for a simple subscription that failed. */
+/** The close code for a simple subscription that failed, or for a session that lost its credentials. */
 export function closeCodeOf(error: unknown): number {
   if (!(error instanceof SynodError)) return CLOSE_CODE.FAILED
   if (findsNoQuorum(error)) return CLOSE_CODE.NO_QUORUM
   if (error.code === 'draining') return CLOSE_CODE.STOPPING
   if (error.code === 'overloaded') return CLOSE_CODE.TRY_LATER
   if (error.code === 'member-fenced') return CLOSE_CODE.FENCED
+  if (error.code === 'token-expired') return CLOSE_CODE.EXPIRED
+  if (error.code === 'unauthenticated') return CLOSE_CODE.UNAUTHENTICATED
+  if (error.code === 'forbidden') return CLOSE_CODE.FORBIDDEN
   if (error.code === 'internal' || isUnconfirmed(error)) return CLOSE_CODE.FAILED
   return PROBLEMS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
 }

@@ -21,6 +21,8 @@ const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
 /** A normal close, a page that is closed, and a close frame without a code. */
 const LEAVING_CODES = [1000, 1001, 1005]
 
+type Message = readonly [data: Buffer, isBinary: boolean]
+
 /**
  * One client's socket: liveness, backpressure and writes. Pre-encoded frames bypass `ws` and go directly to the socket,
  * so that clients can share their bytes. This class and `ws` both write complete frames, so frames never interleave.
@@ -43,6 +45,10 @@ export class WebSocketConnection {
   readonly #pauses: PauseDetector
   /** `bytesWritten` at the time when data last arrived from the client. */
   #heardAtBytes = 0
+  #take: ((data: Buffer, isBinary: boolean) => void) | undefined
+  /** Messages that were already read when `holdMessages` paused the socket. */
+  #held: Message[] | undefined
+  #countInput: ((chunk: Buffer) => void) | undefined
 
   constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number) {
     this.#webSocket = webSocket
@@ -110,13 +116,37 @@ export class WebSocketConnection {
 
   /** Delivers the client's messages. Reading pauses while too many responses are buffered. */
   onMessage(take: (data: Buffer, isBinary: boolean) => void): void {
-    this.#webSocket.on('message', (data: Buffer, isBinary: boolean) => {
-      take(data, isBinary)
-      const room = this.room()
-      if (room === undefined || this.#webSocket.isPaused) return
-      this.#webSocket.pause()
-      void room.then(() => this.#webSocket.resume())
+    this.#take = take
+    this.#webSocket.on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
+  }
+
+  /** Delivers no message until `until` resolves. */
+  holdMessages(until: Promise<void>): void {
+    const held: Message[] = (this.#held = [])
+    this.#webSocket.pause()
+    void until.then(() => {
+      this.#held = undefined
+      this.#webSocket.resume()
+      for (const [data, isBinary] of held) this.#deliver(data, isBinary)
     })
+  }
+
+  /** Stops reading and calls back once the client has sent more than `bytesMax`, unless a message is being handled. */
+  limitInput(bytesMax: number, onExceeded: () => void): void {
+    let byteCount = 0
+    // This listener runs after that of `ws`, so the messages in the chunk may have lifted the limit.
+    this.#countInput = (chunk) => {
+      byteCount += chunk.length
+      if (byteCount <= bytesMax || this.#countInput === undefined || this.#held !== undefined) return
+      this.#webSocket.pause()
+      onExceeded()
+    }
+    this.#socket.on('data', this.#countInput)
+  }
+
+  unlimitInput(): void {
+    if (this.#countInput !== undefined) this.#socket.off('data', this.#countInput)
+    this.#countInput = undefined
   }
 
   /** Calls back whenever bytes arrive, before they are parsed. */
@@ -166,6 +196,15 @@ export class WebSocketConnection {
 
   terminate(): void {
     this.#webSocket.terminate()
+  }
+
+  #deliver(data: Buffer, isBinary: boolean): void {
+    if (this.#held !== undefined) return void this.#held.push([data, isBinary])
+    this.#take?.(data, isBinary)
+    const room = this.room()
+    if (room === undefined || this.#webSocket.isPaused) return
+    this.#webSocket.pause()
+    void room.then(() => this.#held === undefined && this.#webSocket.resume())
   }
 
   /** A client that pings without reading must not grow the buffer. RFC 6455 allows replying to the latest ping only. */

@@ -1,4 +1,8 @@
+import type { Principal } from '../../access/principal.ts'
+import { authorize } from '../../access/requirements.ts'
 import type { Problem } from '../problem.ts'
+import type { Need } from '../server/caller.ts'
+import type { LongRequests } from '../server/long-requests.ts'
 import { closeCodeOf } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { textFrame } from './frame.ts'
@@ -15,6 +19,9 @@ export interface SimpleFeed {
 export interface SimpleSessionOptions {
   readonly openFeed: (connection: WebSocketConnection, onFailed: (error: unknown) => void) => SimpleFeed
   readonly describe: (error: unknown) => Problem
+  readonly longRequests: LongRequests
+  readonly principal: Principal
+  readonly need: Need
 }
 
 /** The server's view of an open socket. */
@@ -43,8 +50,9 @@ export class SimpleSession implements ServedSocket {
 
   async run(): Promise<void> {
     const closed = this.#connection.closed()
-    this.#feed.run().catch((error: unknown) => this.#fail(error))
+    const unwatch = this.#start()
     await closed
+    unwatch?.()
     this.#feed.stop()
     await this.#feed.end?.()
   }
@@ -64,6 +72,26 @@ export class SimpleSession implements ServedSocket {
 
   terminate(): void {
     this.#connection.terminate()
+  }
+
+  #start(): (() => void) | undefined {
+    const { longRequests, principal, need } = this.#options
+    try {
+      const unwatch = longRequests.add(principal, {
+        kind: 'stream',
+        check: (current) => authorize(current, need.requirement, need.target),
+        end: (error) => {
+          this.#fail(error)
+          // A client that ignores the close frame must not keep its share of a group.
+          void this.#feed.end?.()
+        },
+      })
+      this.#feed.run().catch((error: unknown) => this.#fail(error))
+      return unwatch
+    } catch (error) {
+      this.#fail(error)
+      return undefined
+    }
   }
 
   /** Sends a final frame {"problem": …} and closes the socket. */

@@ -6,7 +6,7 @@ import type { Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
-import { admit, rejectCredentialsInUrl } from '../server/caller.ts'
+import { admit, rejectCredentialsInUrl, RequestCaller } from '../server/caller.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { endWithResponse } from '../server/http-connection.ts'
 import { parseQuery } from '../server/request.ts'
@@ -16,11 +16,12 @@ import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { checkHandshake, rejection } from './handshake.ts'
 import { CLOSE_CODE, isUnconfirmed } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
+import { needsAuth } from './session/session-access.ts'
 import type { SessionParts } from './session/session-produces.ts'
 import { Session, SESSION_PATH } from './session/session.ts'
 import { codecOf, SUBPROTOCOLS } from './session/session-protocol.ts'
 import { SimpleSession, type ServedSocket } from './simple-session.ts'
-import { accessOf, prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
+import { needOfSubscription, prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
 import { createWebSocketServer } from './web-socket-server.ts'
 
 const HANDSHAKE_MS_MAX = 5_000
@@ -61,6 +62,7 @@ export class UpgradeHandler {
   readonly #sessions = new Set<ServedSocket>()
   /** For each pending handshake, the function that fails it. */
   readonly #handshakes = new Set<(error: SynodError) => void>()
+  readonly #unauthenticated = new Set<unknown>()
   #isClosing = false
   #sweeps: Ticker | undefined
   #whenEmpty: (() => void) | undefined
@@ -146,12 +148,12 @@ export class UpgradeHandler {
     const isSession = (request.url ?? '/').split('?', 1)[0] === SESSION_PATH
     const { gateway } = this.#dependencies.sessions
     rejectCredentialsInUrl(request)
-    const [rule, target] = isSession ? (['anyone', {}] as const) : accessOf(request)
-    const principal = await admit(gateway.ports, request, rule, target)
+    const need = isSession ? undefined : needOfSubscription(request)
+    const principal = await admit(gateway.ports, request, need?.requirement ?? 'anyone', need?.target ?? {})
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
-    const { options } = gateway
+    const { options, longRequests } = gateway
     if (this.count > options.subscribersMax) {
       throw new SynodError(
         'overloaded',
@@ -159,15 +161,22 @@ export class UpgradeHandler {
         { hint: 'Subscribe on another broker: GET /v1/brokers lists them.' },
       )
     }
-    if (address === undefined) return this.#sessionOf(request, principal)
+    if (address === undefined || need === undefined) return this.#sessionOf(request, principal)
     const openFeed = await prepareSubscription(gateway, address, principal, this.#timers)
     return {
       webSockets: this.#simple,
-      open: (connection, { describe }) => new SimpleSession(connection, { openFeed, describe }),
+      open: (connection, { describe }) =>
+        new SimpleSession(connection, { openFeed, describe, longRequests, principal, need }),
     }
   }
 
   #sessionOf(request: IncomingMessage, principal: Principal): Prepared {
+    const { unauthenticatedSessionsMax: max } = this.#dependencies.sessions.gateway.options
+    if (needsAuth(principal) && this.#unauthenticated.size >= max)
+      throw new SynodError('overloaded', `${max} sessions are already waiting for their \`auth\` frame.`, {
+        hint: 'Try again shortly, or send a ticket or an Authorization header with the handshake.',
+      })
+    const { isRelayed, isPrivate } = new RequestCaller(request)
     const codec = codecOf(request.headers['sec-websocket-protocol'])
     const host = request.headers.host ?? 'localhost'
     return {
@@ -181,6 +190,8 @@ export class UpgradeHandler {
           requestId,
           host,
           principal,
+          caller: { authorization: undefined, isRelayed, isPrivate },
+          waiting: this.#unauthenticated,
         }),
     }
   }

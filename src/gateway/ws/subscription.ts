@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http'
-import type { Requirement, Target } from '../../access/requirements.ts'
 import type { Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
@@ -7,6 +6,7 @@ import { choice, parseQuery, wholeNumber, type Query } from '../server/request.t
 import { leaderAddress } from '../server/response.ts'
 import { GROUP_MODES } from '../../types/group-settings.ts'
 import { checkMemberName } from '../records/group-fields.ts'
+import type { Need } from '../server/caller.ts'
 import type { GatewayContext } from '../server/context.ts'
 import { TopicFollower } from '../follow/follow.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
@@ -116,11 +116,11 @@ export async function prepareSubscription(
     })
 }
 
-/** The rule for a subscription, and the names that it applies to. Errors: 'not-found', 'malformed-request'. */
-export function accessOf({ url = '/' }: IncomingMessage): [Requirement, Target] {
+/** Errors: 'not-found', 'malformed-request'. */
+export function needOfSubscription({ url = '/' }: IncomingMessage): Need {
   const [, path = '', search] = /^([^?]*)\??(.*)$/s.exec(url)!
   const group = new URLSearchParams(search).get('group') ?? undefined
-  return [group === undefined ? 'read' : 'consume', { topic: topicOf(path), group }]
+  return { requirement: group === undefined ? 'read' : 'consume', target: { topic: topicOf(path), group } }
 }
 
 function groupOf(query: Query): GroupRequest | undefined {

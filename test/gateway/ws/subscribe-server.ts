@@ -6,6 +6,7 @@ import { WebSocket } from 'ws'
 import { OriginGuard } from '../../../src/gateway/server/cors.ts'
 import { type SubscribeDependencies, UpgradeHandler } from '../../../src/gateway/ws/subscribe.ts'
 import { Admission, ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
+import { LongRequests } from '../../../src/gateway/server/long-requests.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
 import { StickyPartitioner, TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { fakeContext, fakePorts } from '../fakes.ts'
@@ -37,6 +38,7 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
     options: { ...context.options, subscribersMax, sessionFrameBytesMax: SESSION_FRAME_BYTES },
     responses: new ByteBudget(1024 * 1024),
     ingests: new ByteBudget(1024 * 1024),
+    longRequests: new LongRequests(ports),
   }
   const budget = new ByteBudget(SESSION_BUDGET_BYTES)
   const unfinished = new ByteBudget(UNFINISHED_BYTES)

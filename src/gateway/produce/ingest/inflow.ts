@@ -9,6 +9,8 @@ import type { RequestContext } from '../../server/context.ts'
  * client does not read its receipts.
  */
 export class Inflow {
+  /** From `watchRequest`. */
+  readonly ended: AbortSignal
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
   readonly #context: RequestContext
@@ -22,14 +24,20 @@ export class Inflow {
   #resolve: (() => void) | undefined
   readonly #wake = (): void => this.wake()
 
-  constructor(request: IncomingMessage, response: ServerResponse, context: RequestContext, timers: Timers) {
+  constructor(
+    request: IncomingMessage,
+    response: ServerResponse,
+    context: RequestContext,
+    { timers, ended }: { readonly timers: Timers; readonly ended: AbortSignal },
+  ) {
+    this.ended = ended
     this.#request = request
     this.#response = response
     this.#context = context
     this.#timers = timers
     request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
     response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
-    context.closing.addEventListener('abort', this.#wake)
+    ended.addEventListener('abort', this.#wake)
   }
 
   get isClientGone(): boolean {
@@ -97,7 +105,7 @@ export class Inflow {
     this.#context.ingests.offRoom(this.#wake)
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
-    this.#context.closing.removeEventListener('abort', this.#wake)
+    this.ended.removeEventListener('abort', this.#wake)
   }
 
   #checkTime(code: 'request-timeout' | 'overloaded', detail: string): void {

@@ -16,7 +16,7 @@ import {
 import { parseRecord } from '../../records/batch-body.ts'
 import { partitionOfKey } from '../../records/topic-lookup.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { draining } from '../../problem.ts'
+import { watchRequest } from '../../server/long-requests.ts'
 import { choice, type Query } from '../../server/request.ts'
 import { redirectedUnread } from '../../server/response.ts'
 import { namedContentType } from '../../records/record-draft.ts'
@@ -59,9 +59,10 @@ export async function handleIngest(
   const partitions = isPlaced ? [partitionOfKey(topic, idempotency.id)] : topic.partitions.keys()
   const { query } = input
   if (redirectedUnread(request, response, context, { query, topic, partitions })) return
-  if (context.closing.aborted) throw draining()
+  const ended = watchRequest(context, response, 'stream')
+  ended.throwIfAborted()
   const timers = input.timers ?? SYSTEM_CLOCK
-  const inflow = new Inflow(request, response, context, timers)
+  const inflow = new Inflow(request, response, context, { timers, ended })
   const answer = new IngestResponse(response, { ...context, timers, wantsReceipts })
   answer.requestBody(input.awaitsContinue)
   await new Ingest(answer, { context, timers, appendOptions, topic, inflow, parts: input.parts }).run()
@@ -182,8 +183,9 @@ class Ingest {
 
   #checkEnd(): void {
     if (this.#stopError !== undefined) return
-    if (this.#parts.context.closing.aborted) this.#stopError = draining()
-    else if (this.#parts.inflow.isClientGone)
+    const { ended, isClientGone } = this.#parts.inflow
+    if (ended.aborted) this.#stopError = ended.reason
+    else if (isClientGone)
       this.#stopError = new SynodError('request-timeout', 'The client disconnected before its body ended.')
   }
 

@@ -12,6 +12,7 @@ import {
   topicNameSchema,
 } from '../../api/schemas.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
+import { ACCESS_CLIENT_FRAMES, ACCESS_SERVER_FRAMES } from './access-frames.ts'
 import { id, sid } from './frame-ids.ts'
 import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-frames.ts'
 
@@ -116,7 +117,9 @@ const welcome = z
       recordBytes: count('The largest record: key, value and headers together.'),
     }),
   })
-  .openapi('WelcomeFrame', { description: 'The first frame.' })
+  .openapi('WelcomeFrame', {
+    description: 'The first frame. A session that needs credentials gets it after its `auth`.',
+  })
 const subscribed = z
   .strictObject({
     type: z.literal('subscribed'),
@@ -222,6 +225,7 @@ export const CLIENT_FRAMES = {
   unsubscribe,
   ping,
   ...GROUP_CLIENT_FRAMES,
+  ...ACCESS_CLIENT_FRAMES,
 } as const
 
 export const SERVER_FRAMES = {
@@ -236,6 +240,7 @@ export const SERVER_FRAMES = {
   error,
   pong,
   ...GROUP_SERVER_FRAMES,
+  ...ACCESS_SERVER_FRAMES,
 } as const
 
 /** For example, `subscribe` becomes SubscribeFrame. */

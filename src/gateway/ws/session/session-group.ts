@@ -1,8 +1,8 @@
-import type { Principal } from '../../../access/principal.ts'
 import { SynodError } from '../../../errors.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { fieldError } from '../../records/batch-body.ts'
 import { recordIdText } from '../../records/group-fields.ts'
+import type { RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { findGroupTarget, GroupSubscription, type GroupRequest } from '../groups/group-subscription.ts'
 import type { Pings } from '../groups/pings.ts'
@@ -19,8 +19,6 @@ export interface SessionGroupOptions {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   readonly timers: Timers
-  readonly host: string
-  readonly principal: Principal
   readonly connection: WebSocketConnection
   readonly pings: Pings
   readonly send: (frame: ServerFrame) => void
@@ -54,8 +52,12 @@ export class SessionGroup extends GroupSubscription {
   }
 
   /** Errors: 'invalid-field', and those of `findGroupTarget` and `start`. */
-  async subscribe(frame: ClientFrameOf<'subscribe'>, group: GroupRequest): Promise<void> {
-    const { parts, principal, host, send } = this.#options
+  async subscribe(
+    frame: ClientFrameOf<'subscribe'>,
+    group: GroupRequest,
+    context: RequestContext,
+  ): Promise<void> {
+    const { send } = this.#options
     const { id, sid, topic: topicName, from } = frame
     const excluded = (['cursor', 'partitions'] as const).find((field) => frame[field] !== undefined)
     if (excluded !== undefined) {
@@ -67,7 +69,7 @@ export class SessionGroup extends GroupSubscription {
         hint,
       )
     }
-    const target = await findGroupTarget({ ...parts.gateway, principal, host }, { topicName, from }, group)
+    const target = await findGroupTarget(context, { topicName, from }, group)
     const { mode, leaseMs } = target
     await this.start(target, (member) =>
       send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }),

@@ -19,8 +19,6 @@ export interface SessionProducesOptions {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   readonly connection: WebSocketConnection
-  /** Shared by all produces of the session. */
-  readonly context: RequestContext
   readonly sendError: (error: unknown, about: { readonly id: string }, isIdempotent: boolean) => void
   /** Called when the last pending produce has finished. */
   readonly onIdle: () => void
@@ -49,9 +47,9 @@ export class SessionProduces {
     return this.#isFenced
   }
 
-  async store(frame: ClientFrameOf<'produce'>, data: Buffer): Promise<void> {
+  async store(frame: ClientFrameOf<'produce'>, data: Buffer, context: RequestContext): Promise<void> {
     const { id, topic, producer } = frame
-    const { parts, codec, connection, context, sendError } = this.#options
+    const { parts, codec, connection, sendError } = this.#options
     const { admission } = parts.produce
     if (this.#count === PRODUCES_MAX || !parts.budget.take(data.length)) {
       sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id }, false)
@@ -67,7 +65,7 @@ export class SessionProduces {
       leave = admission.enter(data.length)
       const appendOptions = { idempotency, expectedOffset: undefined, acks: 'majority' } as const
       const placed = codec.recordsOf(data, frame)
-      const found = await this.#find(topic, placed)
+      const found = await this.#find(context, topic, placed)
       const { results } = await storeBatch(context, parts.produce, { topic: found, appendOptions, placed })
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
@@ -84,8 +82,8 @@ export class SessionProduces {
   /**
    * Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller.
    */
-  async #find(topicName: string, placed: readonly PlacedDraft[]): Promise<Topic> {
-    const { parts, context } = this.#options
+  async #find(context: RequestContext, topicName: string, placed: readonly PlacedDraft[]): Promise<Topic> {
+    const { parts } = this.#options
     const found = findTopicFor(context, parts.produce, { topicName, placed })
     const before = this.#lookups.get(topicName)
     const scheduled = before === undefined ? found : Promise.allSettled([before, found])

@@ -1,11 +1,14 @@
-import type { Principal } from '../../../access/principal.ts'
 import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { toProblem } from '../../problem.ts'
+import type { RequestContext } from '../../server/context.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../frame-size.ts'
+import { AUTH_BYTES_MAX } from './access-frames.ts'
+import { needOf } from './frame-access.ts'
+import { SessionAccess, type SessionAccessOptions } from './session-access.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrame, ServerFrame } from './session-frames.ts'
 import { SessionProduces, type SessionParts } from './session-produces.ts'
@@ -17,7 +20,7 @@ import type { UnfinishedMessage } from '../unfinished-message.ts'
 export const SESSION_PATH = '/v1/ws'
 const HEARTBEAT_MS = 15_000
 
-export interface SessionOptions {
+export interface SessionOptions extends Pick<SessionAccessOptions, 'principal' | 'caller' | 'waiting'> {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   /** The client offered only unsupported subprotocols. It gets an error as a text frame. */
@@ -26,16 +29,17 @@ export interface SessionOptions {
   /** Identifies the session in `welcome` and in the broker's log. */
   readonly requestId: string
   readonly host: string
-  readonly principal: Principal
 }
 
 /** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
 export class Session implements ServedSocket {
   readonly #connection: WebSocketConnection
   readonly #options: SessionOptions
+  readonly #access: SessionAccess
   readonly #subscriptions: SubscriptionTable
   readonly #produces: SessionProduces
   #unfinished: UnfinishedMessage | undefined
+  #latestContext: RequestContext | undefined
   #hasFailed = false
   #heartbeatAtMs: number
 
@@ -43,14 +47,26 @@ export class Session implements ServedSocket {
     this.#connection = connection
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, timers, requestId, host, principal } = options
+    const { parts, codec, timers, principal, caller, waiting } = options
+    this.#access = new SessionAccess({
+      gateway: parts.gateway,
+      connection,
+      timers,
+      principal,
+      caller,
+      waiting,
+      send: (frame) => this.#send(frame),
+      sendError: (error, about) => this.#sendError(error, about),
+      onAdmitted: () => this.#sendWelcome(),
+      onChanged: (current) => this.#subscriptions.authorize(current),
+      onLost: (error, code, id) => this.#lockOut(error, { id }, code),
+    })
     this.#subscriptions = new SubscriptionTable({
       parts,
       codec,
       timers,
-      host,
-      principal,
       connection,
+      context: () => this.#context(),
       send: (frame) => this.#send(frame),
       sendError: (error, about) => this.#sendError(error, about, isUnconfirmed(error)),
       sendHeartbeat: () => this.#sendHeartbeat(),
@@ -61,7 +77,6 @@ export class Session implements ServedSocket {
       parts,
       codec,
       connection,
-      context: { ...parts.gateway, requestId, path: SESSION_PATH, search: '', params: [], host, principal },
       sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
       onIdle: () => {
         if (this.#produces.isFenced) this.close(CLOSE_CODE.FENCED, 'producer-fenced')
@@ -70,33 +85,23 @@ export class Session implements ServedSocket {
   }
 
   async run(): Promise<void> {
-    const { parts, requestId } = this.#options
-    const { options, ports } = parts.gateway
+    const { parts } = this.#options
     const closed = this.#connection.closed()
     if (this.#options.isProtocolUnknown) {
       const hint = `Offer ${SUBPROTOCOLS.join(' or ')}, or none.`
       const error = new SynodError('not-acceptable', 'None of the offered subprotocols is supported.', {
         hint,
       })
+      this.#connection.limitInput(AUTH_BYTES_MAX, () => {})
       this.#fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
       await closed
       return
     }
     this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#closeOverloaded())
     this.#connection.onMessage((data, isBinary) => this.#take(data, isBinary))
-    this.#send({
-      type: 'welcome',
-      session: requestId,
-      broker: String(ports.cluster.broker),
-      heartbeatMs: HEARTBEAT_MS,
-      limits: {
-        subscriptions: SUBSCRIPTIONS_MAX,
-        frameBytes: options.sessionFrameBytesMax,
-        serverFrameBytes: SERVER_FRAME_BYTES_MAX,
-        recordBytes: options.recordBytesMax,
-      },
-    })
+    this.#access.start()
     const hasLeft = await closed
+    this.#access.end()
     // After `goaway`, a client closes in order to continue on another broker.
     await this.#subscriptions.endAll(hasLeft && !parts.gateway.closing.aborted ? 'leave' : 'detach')
   }
@@ -104,7 +109,7 @@ export class Session implements ServedSocket {
   sweep(nowMs: number): void {
     this.#connection.sweep(nowMs)
     this.#checkUnfinished(nowMs)
-    if (nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
+    if (this.#access.isAdmitted && nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
   }
 
   announceClose(closeInMs: number): boolean {
@@ -120,6 +125,31 @@ export class Session implements ServedSocket {
 
   terminate(): void {
     this.#connection.terminate()
+  }
+
+  #context(): RequestContext {
+    const { principal } = this.#access
+    if (this.#latestContext?.principal === principal) return this.#latestContext
+    const { parts, requestId, host } = this.#options
+    const request = { requestId, path: SESSION_PATH, search: '', params: [], host, principal }
+    return (this.#latestContext = { ...parts.gateway, ...request, rule: 'anyone' })
+  }
+
+  #sendWelcome(): void {
+    const { parts, requestId } = this.#options
+    const { options, ports } = parts.gateway
+    this.#send({
+      type: 'welcome',
+      session: requestId,
+      broker: String(ports.cluster.broker),
+      heartbeatMs: HEARTBEAT_MS,
+      limits: {
+        subscriptions: SUBSCRIPTIONS_MAX,
+        frameBytes: options.sessionFrameBytesMax,
+        serverFrameBytes: SERVER_FRAME_BYTES_MAX,
+        recordBytes: options.recordBytesMax,
+      },
+    })
   }
 
   #sendHeartbeat(): void {
@@ -156,6 +186,7 @@ export class Session implements ServedSocket {
   #take(data: Buffer, isBinary: boolean): void {
     const { isOpen } = this.#connection
     if (this.#hasFailed || this.#produces.isFenced) return
+    if (!this.#access.isAdmitted && data.length > AUTH_BYTES_MAX) return this.#access.rejectOversized()
     let frame: ClientFrame
     try {
       frame = this.#options.codec.read(data, isBinary)
@@ -163,28 +194,29 @@ export class Session implements ServedSocket {
       this.#fail(error, {}, CLOSE_CODE.BAD_FRAME)
       return
     }
+    if (!this.#access.isAdmitted && frame.type !== 'auth') return this.#access.rejectFirstFrame(idOf(frame))
     // An ack that crosses the broker's close frame still saves its work from being repeated.
     if (isOpen || frame.type === 'ack') this.#handle(frame, data)
   }
 
   #handle(frame: ClientFrame, data: Buffer): void {
-    if (frame.type === 'subscribe' || frame.type === 'produce') {
-      const group = frame.type === 'subscribe' ? frame.group?.name : undefined
-      const requirement = frame.type === 'produce' ? 'produce' : group === undefined ? 'read' : 'consume'
-      try {
-        const principal = this.#options.parts.gateway.ports.access.resolve(this.#options.principal.identity)
-        authorize(principal, requirement, { topic: frame.topic, group })
-      } catch (error) {
-        return this.#sendError(error, { id: frame.id })
-      }
+    const need = needOf(frame)
+    try {
+      if (need !== undefined) authorize(this.#access.principal, need.requirement, need.target)
+    } catch (error) {
+      // With a sid, the error would end a running subscription that happens to have the same one.
+      const isNew = frame.type === 'subscribe' && !this.#subscriptions.has(frame.sid)
+      return this.#sendError(error, { id: idOf(frame), sid: isNew ? frame.sid : undefined })
     }
     switch (frame.type) {
+      case 'auth':
+        return this.#access.authenticate(frame)
       case 'subscribe':
         return this.#subscriptions.subscribe(frame)
       case 'credit':
         return this.#subscriptions.grant(frame)
       case 'produce':
-        return void this.#produces.store(frame, data)
+        return void this.#produces.store(frame, data, this.#context())
       case 'seek':
         return void this.#subscriptions.seek(frame)
       case 'unsubscribe':
@@ -217,9 +249,21 @@ export class Session implements ServedSocket {
     this.#send({ type: 'error', ...about, problem: { ...problem } })
   }
 
-  #fail(error: unknown, about: { readonly id?: string }, code: number): void {
+  /** Does not wait for the client's close frame, which a caller without rights may never send. */
+  #lockOut(error: unknown, about: { readonly id: string | undefined }, code: number): void {
+    this.#fail(error, about, code)
+    void this.#subscriptions.endAll('detach')
+  }
+
+  #fail(error: unknown, about: { readonly id?: string | undefined }, code: number): void {
     this.#hasFailed = true
     this.#sendError(error, about)
-    this.close(code, error instanceof SynodError ? error.code : 'internal')
+    const reason = error instanceof SynodError ? error.code : 'internal'
+    if (this.#access.isAdmitted) this.close(code, reason)
+    else this.#connection.giveUp(code, reason)
   }
+}
+
+function idOf(frame: ClientFrame): string | undefined {
+  return 'id' in frame ? frame.id : undefined
 }

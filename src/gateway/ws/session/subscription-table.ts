@@ -1,8 +1,13 @@
+import type { Principal } from '../../../access/principal.ts'
+import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { draining } from '../../problem.ts'
+import type { Need } from '../../server/caller.ts'
+import type { RequestContext } from '../../server/context.ts'
 import type { Ending } from '../groups/consumer.ts'
 import type { GroupRequest } from '../groups/group-subscription.ts'
 import { Pings } from '../groups/pings.ts'
+import { FRAME_ACCESS } from './frame-access.ts'
 import type { ClientFrameOf, SubscriptionState } from './session-frames.ts'
 import { SessionGroup, type SessionGroupOptions } from './session-group.ts'
 import { findStart, SessionSubscription } from './session-subscription.ts'
@@ -19,6 +24,8 @@ export interface SubscriptionTableOptions extends Omit<SessionGroupOptions, 'pin
     error: unknown,
     about: { readonly id?: string | undefined; readonly sid?: string },
   ) => void
+  /** The context with the session's current principal. */
+  readonly context: () => RequestContext
   readonly sendHeartbeat: () => void
   /** The request `id` asked for one subscription too many. */
   readonly onFull: (error: SynodError, id: string) => void
@@ -30,11 +37,11 @@ export interface SubscriptionTableOptions extends Omit<SessionGroupOptions, 'pin
 export class SubscriptionTable {
   readonly #options: SubscriptionTableOptions
   readonly #subscriptions = new Map<string, Subscription>()
-  /** Subscriptions with a pending seek. */
-  readonly #seeking = new Set<SessionSubscription>()
+  readonly #needs = new WeakMap<Subscription, Need>()
+  /** The id of each pending `subscribe` or `seek`. */
+  readonly #starting = new Map<Subscription, string>()
   readonly #endings = new Set<Promise<void>>()
   #pings: Pings | undefined
-  #startCount = 0
 
   constructor(options: SubscriptionTableOptions) {
     this.#options = options
@@ -42,6 +49,10 @@ export class SubscriptionTable {
 
   get size(): number {
     return this.#subscriptions.size
+  }
+
+  has(sid: string): boolean {
+    return this.#subscriptions.has(sid)
   }
 
   states(): SubscriptionState[] {
@@ -65,6 +76,18 @@ export class SubscriptionTable {
     if (this.#hasTooManyStarts()) return this.#rejectTooManyStarts(id)
     if (group === undefined) this.#subscribeToTopic(frame)
     else this.#subscribeToGroup(frame, group)
+  }
+
+  /** Ends the subscriptions that the principal may not have. */
+  authorize(principal: Principal): void {
+    for (const [sid, subscription] of this.#subscriptions) {
+      const { requirement, target } = this.#needs.get(subscription)!
+      try {
+        authorize(principal, requirement, target)
+      } catch (error) {
+        this.#drop(sid, subscription, error, this.#starting.get(subscription))
+      }
+    }
   }
 
   /** Ignores an unknown sid: the grant may have been in flight when the subscription ended. */
@@ -101,15 +124,13 @@ export class SubscriptionTable {
     }
     const target = subscription?.target
     if (subscription === undefined || target === undefined) return this.#rejectUnknownSid(id, sid)
-    if (this.#seeking.has(subscription))
+    if (this.#starting.has(subscription))
       return sendError(
         new SynodError('overloaded', `The subscription '${sid}' already has a pending seek.`),
         { id },
       )
     if (this.#hasTooManyStarts()) return this.#rejectTooManyStarts(id)
-    this.#seeking.add(subscription)
     await this.#trackStart(frame, subscription, this.#begin(frame, subscription, target))
-    this.#seeking.delete(subscription)
   }
 
   async unsubscribe({ id, sid, rest }: ClientFrameOf<'unsubscribe'>): Promise<void> {
@@ -154,7 +175,7 @@ export class SubscriptionTable {
       fanOut: parts.gateway.options.stages.fanOut,
       onFailed: (error) => this.#fail(sid, subscription, error),
     })
-    this.#subscriptions.set(sid, subscription)
+    this.#add(frame, subscription)
     void this.#trackStart(frame, subscription, this.#begin(frame, subscription, { topicName, partitions }))
   }
 
@@ -168,8 +189,13 @@ export class SubscriptionTable {
       pings: this.#pings,
       onFailed: (error) => this.#fail(sid, subscription, error),
     })
-    this.#subscriptions.set(sid, subscription)
-    void this.#trackStart(frame, subscription, subscription.subscribe(frame, group))
+    this.#add(frame, subscription)
+    void this.#trackStart(frame, subscription, subscription.subscribe(frame, group, this.#options.context()))
+  }
+
+  #add(frame: ClientFrameOf<'subscribe'>, subscription: Subscription): void {
+    this.#subscriptions.set(frame.sid, subscription)
+    this.#needs.set(subscription, FRAME_ACCESS.subscribe(frame))
   }
 
   async #begin(
@@ -177,12 +203,8 @@ export class SubscriptionTable {
     subscription: SessionSubscription,
     target: NonNullable<SessionSubscription['target']>,
   ): Promise<void> {
-    const { parts, timers, principal, host } = this.#options
-    const start = await findStart({ ports: parts.gateway.ports, principal, host }, timers, {
-      ...target,
-      from,
-      cursor,
-    })
+    const { context, timers } = this.#options
+    const start = await findStart(context(), timers, { ...target, from, cursor })
     subscription.begin(start, id)
   }
 
@@ -192,7 +214,7 @@ export class SubscriptionTable {
     subscription: Subscription,
     starting: Promise<void>,
   ): Promise<void> {
-    this.#startCount++
+    this.#starting.set(subscription, id)
     try {
       await starting
     } catch (error) {
@@ -200,7 +222,7 @@ export class SubscriptionTable {
       if (type === 'seek') this.#options.sendError(error, { id })
       else this.#drop(sid, subscription, error, id)
     } finally {
-      this.#startCount--
+      this.#starting.delete(subscription)
     }
   }
 
@@ -225,7 +247,7 @@ export class SubscriptionTable {
   }
 
   #hasTooManyStarts(): boolean {
-    return this.#startCount + this.#endings.size >= STARTS_MAX
+    return this.#starting.size + this.#endings.size >= STARTS_MAX
   }
 
   #rejectTooManyStarts(id: string): void {

@@ -1,0 +1,29 @@
+import type { Need } from '../../server/caller.ts'
+import type { ClientFrame, ClientFrameOf } from './session-frames.ts'
+
+/**
+ * What a frame needs besides an authenticated session. With 'subscription', it needs the right of the subscription that
+ * it addresses. That takes no check of its own, because a subscription is removed as soon as it loses its right.
+ */
+type FrameAccess<Frame> = 'nothing' | 'subscription' | ((frame: Frame) => Need)
+
+/** A new client frame does not compile without an entry. */
+export const FRAME_ACCESS = {
+  auth: 'nothing',
+  ping: 'nothing',
+  subscribe: ({ topic, group }) => ({
+    requirement: group === undefined ? 'read' : 'consume',
+    target: { topic, group: group?.name },
+  }),
+  produce: ({ topic }) => ({ requirement: 'produce', target: { topic } }),
+  credit: 'subscription',
+  seek: 'subscription',
+  unsubscribe: 'subscription',
+  ack: 'subscription',
+  release: 'subscription',
+} satisfies { readonly [Type in ClientFrame['type']]: FrameAccess<ClientFrameOf<Type>> }
+
+export function needOf(frame: ClientFrame): Need | undefined {
+  const access = FRAME_ACCESS[frame.type] as FrameAccess<ClientFrame>
+  return typeof access === 'function' ? access(frame) : undefined
+}
