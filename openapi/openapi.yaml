@@ -1346,7 +1346,7 @@ components:
           description: A request id that the client chooses. The response repeats it.
         principal:
           type: string
-          description: Who the caller is.
+          description: Identifies the caller.
           example: key:KijqdREQEUr1
         expiresInMs:
           type: integer

@@ -9,7 +9,6 @@ import { SynodError } from '../../errors.ts'
 import { isLoopback } from '../../types/loopback.ts'
 import type { Ports } from '../ports.ts'
 import type { Problem } from '../problem.ts'
-import type { RequestContext } from './context.ts'
 
 /**
  * What an operation asks of its caller: a requirement, or one of these:
@@ -84,8 +83,16 @@ export function checkRule(principal: Principal, rule: AccessRule, target: Target
   return principal
 }
 
+/** The part of a request's context that `admit` has checked. */
+export interface Admitted {
+  readonly ports: Ports
+  readonly principal: Principal
+  readonly rule: AccessRule
+  readonly params: readonly string[]
+}
+
 /** Repeats the check of `admit` for a request that has waited since. Errors: those of `admit`. */
-export function admitAgain({ ports, principal, rule, params }: RequestContext): void {
+export function admitAgain({ ports, principal, rule, params }: Admitted): void {
   checkRule(ports.access.resolve(principal.identity), rule, { topic: params[0], group: params[1] })
 }
 

@@ -4,8 +4,7 @@ import type { Key } from '../../access/keys.ts'
 import type { Principal } from '../../access/principal.ts'
 import type { Ports } from '../ports.ts'
 import { draining } from '../problem.ts'
-import { checkRule } from './caller.ts'
-import type { RequestContext } from './context.ts'
+import { checkRule, type Admitted } from './caller.ts'
 
 /** How long before its credentials expire a request is warned. Short-lived ones are warned at half their time. */
 const EXPIRING_MS = 60_000
@@ -143,7 +142,7 @@ function warnAtMsOf({ expiresAtMs }: Principal): number {
  * closes, and its reason is the error for the client. Errors: 'unauthenticated', 'token-expired', 'forbidden'.
  */
 export function watchRequest(
-  context: RequestContext,
+  context: Admitted & { readonly longRequests: LongRequests; readonly closing: AbortSignal },
   response: ServerResponse,
   kind: LongRequest['kind'],
 ): AbortSignal {
