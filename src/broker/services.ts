@@ -55,6 +55,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       isAlive: (broker) => heartbeats.isAlive(broker),
       isLocal:
         isLoopback(config.public.host) && (config.publicUrl === undefined || isLoopbackUrl(config.publicUrl)),
+      hasLostWrites: () => engine.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     }),
     groups: groupService({ ...engine, wallMs: () => engine.time.nowMs(), log, directory, controller: calls }),

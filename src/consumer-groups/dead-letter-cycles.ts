@@ -7,7 +7,6 @@ import type { ShardRouter } from './shard-router.ts'
 /** A group that copies its dead letters from one topic to another. */
 interface Link {
   readonly from: string
-  readonly group: string
   readonly to: string
 }
 
@@ -26,16 +25,13 @@ export function cycleCheck(
     const asking = (await shards.all()).map((shard) =>
       shards.limited(shard, links, null).catch(ignoreExpected),
     )
-    const path = findPath(
-      (await Promise.all(asking)).flatMap((found) => found ?? []),
-      target,
-      topic.name,
-    )
-    if (path === undefined) return
-    const steps = path.map(
-      ({ from, group, to }) => `group '${group}' of '${from}' sends its dead letters to '${to}'`,
-    )
-    const why = steps.join(', and ') || 'deadLetterTopic is the group’s own topic'
+    const all = (await Promise.all(asking)).flatMap((found) => found ?? [])
+    if (!leadsTo(all, target, topic.name)) return
+    // The caller may not be allowed to see the groups and topics in between, so the error does not name them.
+    const why =
+      target === topic.name
+        ? 'deadLetterTopic is the group’s own topic'
+        : `other groups lead the dead letters of '${target}' back to it`
     throw configError({
       field: 'deadLetterTopic',
       detail: `A failed record would return to '${topic.name}' forever, because ${why}.`,
@@ -46,18 +42,16 @@ export function cycleCheck(
 
 async function linksOf(leadership: Leadership): Promise<Link[]> {
   await leadership.confirm()
-  return leadership.machine.groups().flatMap(({ topicId, name, config: { deadLetterTopic: to } }) => {
+  return leadership.machine.groups().flatMap(({ topicId, config: { deadLetterTopic: to } }) => {
     const from = leadership.host.topics.byId(topicId)?.name
-    return from === undefined || to === null ? [] : [{ from, group: name, to }]
+    return from === undefined || to === null ? [] : [{ from, to }]
   })
 }
 
-/** A breadth-first search, so the path is the shortest. */
-function findPath(links: readonly Link[], start: string, end: string): Link[] | undefined {
-  const outgoing = new Map<string, Link[]>(links.map(({ from }) => [from, []]))
-  for (const link of links) outgoing.get(link.from)!.push(link)
-  const paths = new Map<string, Link[]>([[start, []]])
-  for (const [topic, path] of paths)
-    for (const link of outgoing.get(topic) ?? []) if (!paths.has(link.to)) paths.set(link.to, [...path, link])
-  return paths.get(end)
+function leadsTo(links: readonly Link[], start: string, end: string): boolean {
+  const outgoing = new Map<string, string[]>(links.map(({ from }) => [from, []]))
+  for (const { from, to } of links) outgoing.get(from)!.push(to)
+  const reached = new Set([start])
+  for (const topic of reached) for (const next of outgoing.get(topic) ?? []) reached.add(next)
+  return reached.has(end)
 }

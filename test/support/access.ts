@@ -1,10 +1,10 @@
 import { Authenticator } from '../../src/access/authenticator.ts'
 import type { Access } from '../../src/access/port.ts'
-import { ANONYMOUS, type Author } from '../../src/access/principal.ts'
+import { CLUSTER_SECRET, type Author } from '../../src/access/principal.ts'
 import { AccessTable } from '../../src/controller/access/access-table.ts'
 
-/** The author of a client's change in a cluster without keys. */
-export const BY_ANONYMOUS: Author = { principal: ANONYMOUS }
+/** An author that may change everything, with or without keys in the cluster. */
+export const BY_OPERATOR: Author = { principal: CLUSTER_SECRET }
 
 /** Access control of a cluster without keys, for gateways over fakes. Tests of keys use real brokers. */
 export function openAccess(): Access {

@@ -27,6 +27,7 @@ export interface AccessOptions {
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
   readonly isAlive: (broker: BrokerId) => boolean
+  readonly hasLostWrites: () => boolean
   /** This broker's own settings let only its own machine reach it. */
   readonly isLocal: boolean
   /** The setting `insecure`. */
@@ -62,11 +63,16 @@ export class AccessService implements Access {
       request: json(z.int().min(0)),
       reply: json<undefined>(),
       effect: () => 'read-only',
-      run: (slot, { timeoutMs }) => group.reached(slot, timeoutMs).then(() => undefined),
+      run: async (slot, { timeoutMs }) => {
+        await group.reached(slot, timeoutMs)
+        // Otherwise a crash could make this broker forget a revocation that it has confirmed.
+        await group.replica.flushed({ clock, ms: timeoutMs, error: notStored })
+        return undefined
+      },
     })
   }
 
-  /** This broker has registered, so it has applied every change from before its start. */
+  /** This broker has applied every change from before its start. */
   caughtUp(): void {
     this.#isCurrent = true
     this.#catchingUp.wake(0)
@@ -83,7 +89,7 @@ export class AccessService implements Access {
   }
 
   identify(caller: Caller): Principal | Promise<Principal> {
-    return this.#isCurrent ? this.#authenticator.identify(caller) : this.#identifyAtStart(caller)
+    return this.#isCurrent ? this.#identifyNow(caller) : this.#identifyAtStart(caller)
   }
 
   /**
@@ -91,12 +97,33 @@ export class AccessService implements Access {
    * it knows: otherwise the loss of one majority would make every topic unreadable.
    */
   async #identifyAtStart(caller: Caller): Promise<Principal> {
-    const { clock, isLocal } = this.#options
+    const { clock, controller } = this.#options
+    // A fenced broker does not register, but it can still catch up.
+    controller.catchUp().then(
+      () => this.caughtUp(),
+      () => {},
+    )
     const leftMs = this.#catchUpUntilMs - clock.nowMs()
     if (leftMs > 0) await this.#catchingUp.wait(0, { clock, ms: leftMs, error: starting }).catch(() => {})
-    const isUnsure = !this.#hadMetadata || (!isLocal && this.#options.group.metadata.access.isEmpty)
-    if (!this.#isCurrent && isUnsure) throw starting()
+    if (!this.#isCurrent && !this.#canRelyOnStore) throw starting()
+    return this.#identifyNow(caller)
+  }
+
+  /** A revocation waits only for members, so a broker that is joining or was removed must not accept credentials. */
+  #identifyNow(caller: Caller): Principal | Promise<Principal> {
+    const { group, calls } = this.#options
+    const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
+    if (membership === 'removed' && !group.metadata.access.isEmpty) throw starting()
     return this.#authenticator.identify(caller)
+  }
+
+  /** Whether the stored keys include every change that this broker has ever confirmed. */
+  get #canRelyOnStore(): boolean {
+    const { group, isLocal, hasLostWrites } = this.#options
+    const { appliedSlot, access } = group.metadata
+    if (!this.#hadMetadata || appliedSlot < group.heldAccessSlot) return false
+    // Opening the cluster to other machines is too risky on stale knowledge.
+    return access.isEmpty ? isLocal : !hasLostWrites()
   }
 
   resolve(identity: Identity): Principal {
@@ -175,4 +202,8 @@ function starting(): SynodError {
     hint: 'Wait until /readyz answers 200, or use another broker.',
     retryAfterMs: 1_000,
   })
+}
+
+function notStored(): SynodError {
+  return new SynodError('replica-behind', 'This broker has not stored the change yet.')
 }

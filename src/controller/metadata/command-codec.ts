@@ -62,6 +62,11 @@ export function decodeCommand(body: Uint8Array, level: number): Command | undefi
   return read
 }
 
+/** The kind of a stored command, without validating it. */
+export function commandKind(body: Uint8Array): unknown {
+  return parseJson(body)?.kind
+}
+
 /** A string names the part that this version cannot read. */
 function readCommand(body: Uint8Array, level: number): Command | string | undefined {
   const parsed = parseJson(body)

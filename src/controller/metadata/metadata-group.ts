@@ -2,9 +2,10 @@ import type { GroupStart } from '../../partition/hosting/group-kind.ts'
 import { MachineGroup } from '../../partition/hosting/machine-group.ts'
 import type { Clock } from '../../time/clock.ts'
 import type { FeatureLevel } from '../../types/feature-level.ts'
-import type { BrokerId } from '../../types/ids.ts'
+import { NO_SLOT, type BrokerId } from '../../types/ids.ts'
+import { ACCESS_HANDLERS } from '../access/access-commands.ts'
 import { AppliedWaiters } from '../applied-waiters.ts'
-import { encodeProposal } from './command-codec.ts'
+import { commandKind, encodeProposal } from './command-codec.ts'
 import type { Command } from './commands.ts'
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
@@ -16,6 +17,8 @@ const CHECKPOINTS_LEVEL: FeatureLevel = 2
 /** This broker's replica of the metadata. The broker that leads this group is the controller. */
 export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   readonly waiting = new AppliedWaiters()
+  /** The last slot that was stored but not applied at the start, and that may change keys or issuers. */
+  readonly heldAccessSlot: number
   readonly #clock: Clock
   readonly #onEvent: (event: MetadataEvent) => void
 
@@ -29,6 +32,9 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
     super(start, metadata, { ...PRIORITY, checkpointEntries })
     this.#clock = start.host.loop.clock
     this.#onEvent = onEvent
+    const { tail, damaged = [] } = start.recovered
+    const held = tail.findLast(({ body }) => Object.hasOwn(ACCESS_HANDLERS, String(commandKind(body))))
+    this.heldAccessSlot = Math.max(held?.slot ?? NO_SLOT, damaged.at(-1)?.slot ?? NO_SLOT)
     this.waiting.applied(start.applied.slot)
   }
 

@@ -1,5 +1,6 @@
 import type { Effect } from '../../paxos/effects.ts'
 import type { Message } from '../../paxos/messages.ts'
+import { Waiters, type Timeout } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { REFUSALS } from './proposals.ts'
@@ -19,6 +20,7 @@ export class Outbox {
   /** The core bounds this list: one message per write and follower, within the follower's window. */
   readonly #held: Outgoing[] = []
   readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
+  #flushes: Waiters<number> | undefined
   #durableId = 0
 
   constructor(host: ReplicaHost, group: GroupId, isUrgent = false) {
@@ -38,6 +40,12 @@ export class Outbox {
     this.#durableId = id
     // A later message may depend on an earlier write, so check them all.
     for (const effect of this.#held.splice(0)) this.add(effect)
+    this.#flushes?.wakeThrough(id)
+  }
+
+  /** Resolves when the persist `id` is durable. */
+  async whenDurable(id: number, timeout: Timeout): Promise<void> {
+    if (id > this.#durableId) await (this.#flushes ??= new Waiters()).wait(id, timeout)
   }
 
   /** Calls `trigger`, then resolves with the next message to `peer`, or with none after `waitMs`. */

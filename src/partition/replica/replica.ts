@@ -1,4 +1,5 @@
 import type { BrokerId, GroupId, Replica as ReplicaId, Slot } from '../../types/ids.ts'
+import type { Timeout } from '../../time/waiters.ts'
 import type { AppliedPosition } from '../../types/digest.ts'
 import type { SynodError } from '../../errors.ts'
 import { Paxos } from '../../paxos/paxos.ts'
@@ -35,6 +36,7 @@ export class Replica<Result> implements TurnTaker {
   readonly #applier: Applier<Result>
   #repairedCount = 0
   #token = 0
+  #lastPersistId = 0
   #isHolding = false
   #isStopped = false
 
@@ -164,6 +166,11 @@ export class Replica<Result> implements TurnTaker {
     return this.#requests.readBarrier()
   }
 
+  /** Resolves when all writes so far are durable. A replica may apply a chosen entry before its own copy is. */
+  flushed(timeout: Timeout): Promise<void> {
+    return this.#outbox.whenDurable(this.#lastPersistId, timeout)
+  }
+
   /** Delivers a message and returns the response, if one is sent within `waitMs`. Used by the JSON endpoints. */
   exchange(from: BrokerId, message: Message, waitMs: number): Promise<readonly Message[]> {
     return this.#outbox.tap(from, waitMs, () => this.receive(from, message))
@@ -252,6 +259,7 @@ export class Replica<Result> implements TurnTaker {
   #execute(effect: Effect): void {
     switch (effect.kind) {
       case 'persist':
+        this.#lastPersistId = effect.id
         if (effect.writes[0]?.kind === 'repair') this.#repairedCount++
         return this.#host.store.append({
           group: this.group,

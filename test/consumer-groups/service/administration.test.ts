@@ -121,7 +121,7 @@ test('dead-letter topics cannot form a cycle', async (t) => {
   await cluster.finish(groups().create(retry, sendingTo('dead')))
   await assert.rejects(cluster.finish(groups().create(last, sendingTo('orders'))), {
     code: 'invalid-config',
-    message: /'mailer' of 'orders' sends its dead letters to 'retries', and group 'again'/,
+    message: /other groups lead the dead letters of 'orders' back to it/,
   })
   await cluster.refused(alter(retry, 'orders'), 'invalid-config')
   await cluster.finish(alter(ref, 'dead'))

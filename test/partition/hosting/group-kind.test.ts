@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { BY_ANONYMOUS } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../support/access.ts'
 import { groupKinds, INTERNAL_TOPICS } from '../../../src/broker/group-kinds.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
@@ -65,10 +65,10 @@ test('clients can neither see nor change an internal topic', async (t) => {
   )
   await cluster.refused(topics.find(topic.name), 'invalid-parameter')
   await cluster.refused(
-    topics.alter(topic.name, { config: {}, partitions: 2 }, undefined, BY_ANONYMOUS),
+    topics.alter(topic.name, { config: {}, partitions: 2 }, undefined, BY_OPERATOR),
     'invalid-parameter',
   )
-  await cluster.refused(topics.delete(topic.name, undefined, BY_ANONYMOUS), 'invalid-parameter')
+  await cluster.refused(topics.delete(topic.name, undefined, BY_OPERATOR), 'invalid-parameter')
 })
 
 test('an internal topic needs its feature level, and an unknown one is never taken for records', async (t) => {

@@ -1,4 +1,4 @@
-import { BY_ANONYMOUS } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../support/access.ts'
 import type { Topics } from '../../../src/gateway/ports.ts'
 import type { TopicConfig } from '../../../src/types/topic-settings.ts'
 import type { Random } from '../../support/random.ts'
@@ -50,7 +50,7 @@ export class Administrator {
         ...(this.#clients.mayBeTrimmed(name) ? { retentionMs: swarm.retentionMs } : {}),
       },
     }
-    const answer = await this.#ask(broker, `create ${name}`, (topics) => topics.create(name, spec, BY_ANONYMOUS))
+    const answer = await this.#ask(broker, `create ${name}`, (topics) => topics.create(name, spec, BY_OPERATOR))
     if ('value' in answer)
       topicOracle.created(answer.value.topic, answer.value.created, { startMs, endMs: queue.nowMs })
     else if (answer.rejection.code === 'topic-not-found') {
@@ -78,7 +78,7 @@ export class Administrator {
     const by = { broker: broker.id, incarnation: broker.incarnation }
     // Concurrent lookups may already miss the topic.
     const settle = topicOracle.beginsToDelete(name, startMs)
-    const answer = await this.#ask(broker, `delete ${name}`, (topics) => topics.delete(name, undefined, BY_ANONYMOUS))
+    const answer = await this.#ask(broker, `delete ${name}`, (topics) => topics.delete(name, undefined, BY_OPERATOR))
     if ('value' in answer) settle({ endMs: context.queue.nowMs, by })
     else if (answer.rejection.isDefinite) settle(undefined)
   }
@@ -94,7 +94,7 @@ export class Administrator {
     const partitions = random.chance(0.5) ? 1 + random.integer(6) : undefined
     const { topicOracle } = this.#clients
     const answer = await this.#ask(broker, `alter ${name}`, (topics) =>
-      topics.alter(name, { config, partitions }, undefined, BY_ANONYMOUS),
+      topics.alter(name, { config, partitions }, undefined, BY_OPERATOR),
     )
     if ('value' in answer || answer.rejection.code === 'topic-not-found' || !answer.rejection.isDefinite)
       topicOracle.maybeAltered(name)

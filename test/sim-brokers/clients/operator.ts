@@ -1,4 +1,4 @@
-import { BY_ANONYMOUS } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../support/access.ts'
 import type { OperationsPort, Ports } from '../../../src/gateway/ports.ts'
 import type { BrokerId } from '../../../src/types/ids.ts'
 import type { Operation } from '../../../src/types/operation.ts'
@@ -90,7 +90,7 @@ export class Operator {
     const kind = random.integer(10)
     if (kind < 4) await this.#move(at)
     else if (kind < 6 && this.#clients.context.queue.nowMs < this.#keepsUntilMs) return
-    else if (kind === 4) await this.#ask(at, `drain ${broker}`, ({ operations }) => operations.drain(broker, BY_ANONYMOUS))
+    else if (kind === 4) await this.#ask(at, `drain ${broker}`, ({ operations }) => operations.drain(broker, BY_OPERATOR))
     else if (kind === 5) await this.#remove(at, broker)
     else if (kind < 8)
       await this.#ask(at, `activate ${broker}`, ({ operations }) => activate(operations, broker))
@@ -104,7 +104,7 @@ export class Operator {
     const partition = random.integer(topic.partitions.length)
     const target = this.#target()
     await this.#ask(at, `move ${topic.name}/${partition} to ${target.join(', ')}`, ({ operations }) =>
-      operations.moveReplicas(topic, partition, target, BY_ANONYMOUS),
+      operations.moveReplicas(topic, partition, target, BY_OPERATOR),
     )
   }
 
@@ -122,14 +122,14 @@ export class Operator {
   /** Skipped in runs with corruption, because the broker may have the last intact copy of an entry. */
   async #remove(at: SimulatedBroker, broker: BrokerId): Promise<void> {
     if (this.#clients.context.victims.size > 0) return
-    await this.#ask(at, `remove ${broker}`, ({ operations }) => operations.remove(broker, false, BY_ANONYMOUS))
+    await this.#ask(at, `remove ${broker}`, ({ operations }) => operations.remove(broker, false, BY_OPERATOR))
   }
 
   async #cancel(at: SimulatedBroker): Promise<void> {
     // A starting broker throws from `list`. The async callback turns that into a rejection.
     await this.#ask(at, 'cancel', async ({ operations }) => {
       const running = operations.list().filter(({ state }) => state === 'running')
-      return running.length === 0 ? undefined : operations.cancel(this.#random.pick(running).id, BY_ANONYMOUS)
+      return running.length === 0 ? undefined : operations.cancel(this.#random.pick(running).id, BY_OPERATOR)
     })
   }
 
@@ -152,5 +152,5 @@ export class Operator {
 }
 
 async function activate(operations: OperationsPort, broker: BrokerId): Promise<undefined> {
-  await operations.activate(broker, BY_ANONYMOUS)
+  await operations.activate(broker, BY_OPERATOR)
 }

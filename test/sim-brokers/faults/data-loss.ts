@@ -1,4 +1,4 @@
-import { BY_ANONYMOUS } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../support/access.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
 import type { Random } from '../../support/random.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'
@@ -45,7 +45,7 @@ export async function repair(clients: Clients, victim: SimulatedBroker, random: 
       )
     try {
       if (at !== victim)
-        note((await at.ask(async ({ operations }) => operations.remove(victim.id, true, BY_ANONYMOUS))).state)
+        note((await at.ask(async ({ operations }) => operations.remove(victim.id, true, BY_OPERATOR))).state)
     } catch (error) {
       note(rejectionOf(error).code)
     }

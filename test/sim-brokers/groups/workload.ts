@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { BY_ANONYMOUS } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../support/access.ts'
 import type { GroupStatus } from '../../../src/types/group-status.ts'
 import type { StoredRecord } from '../../../src/types/record.ts'
 import type { Topic } from '../../../src/types/topic.ts'
@@ -104,7 +104,7 @@ export class GroupsWorkload implements Workload {
       this.#outputTopic = (
         await caller.insist(
           'create the output topic',
-          ({ topics }) => topics.create(OUTPUT_TOPIC, spec, BY_ANONYMOUS),
+          ({ topics }) => topics.create(OUTPUT_TOPIC, spec, BY_OPERATOR),
           {
             expected: ['not-enough-brokers'],
           },
@@ -243,7 +243,7 @@ export class GroupsWorkload implements Workload {
     }
     await this.#caller.insist('delete the outputs', async ({ topics }) => {
       if (await topics.find(OUTPUT_TOPIC, { linearizable: true }))
-        await topics.delete(OUTPUT_TOPIC, undefined, BY_ANONYMOUS)
+        await topics.delete(OUTPUT_TOPIC, undefined, BY_OPERATOR)
       return true
     })
     return stored

@@ -39,6 +39,7 @@ type BrokerRule =
   | 'replicas'
   | 'bounds'
   | 'answer'
+  | 'revocation'
 
 /** The guarantees of consumer groups (test/sim-brokers/README.md). */
 export const GROUP_RULES = [

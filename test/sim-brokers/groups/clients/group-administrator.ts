@@ -1,4 +1,4 @@
-import { BY_ANONYMOUS } from '../../../support/access.ts'
+import { BY_OPERATOR } from '../../../support/access.ts'
 import type { GroupChange } from '../../../../src/types/consumer-groups.ts'
 import type { GroupStatus } from '../../../../src/types/group-status.ts'
 import { LEASE_MS, type ADMIN_ACTIONS } from '../swarm.ts'
@@ -120,7 +120,7 @@ export class GroupAdministrator {
     const { name, partitions } = this.#group.topic
     if (partitions.length >= PARTITIONS_MAX) return
     this.#caller.stage.clients.topicOracle.maybeAltered(name)
-    const response = await this.#caller.call('add a partition', ({ topics }) => topics.alter(name, { config: {}, partitions: partitions.length + 1 }, undefined, BY_ANONYMOUS), {
+    const response = await this.#caller.call('add a partition', ({ topics }) => topics.alter(name, { config: {}, partitions: partitions.length + 1 }, undefined, BY_OPERATOR), {
       expected: ['invalid-config', 'etag-mismatch', 'not-enough-brokers'],
     })
     if ('value' in response) this.#group.topic = response.value

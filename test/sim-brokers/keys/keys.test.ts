@@ -1,0 +1,13 @@
+import {
+  testDeterminism,
+  testMutants,
+  testRegressionSeeds,
+  testSeeds,
+} from '../../support/simulation/seed-tests.ts'
+import { KEY_MUTANTS } from './mutants.ts'
+import { runKeys } from './run-keys.ts'
+
+testSeeds(runKeys, 1, 20)
+testRegressionSeeds(runKeys, 'test/sim-brokers/keys/seeds.txt')
+testDeterminism(runKeys, 1)
+testMutants(runKeys, KEY_MUTANTS, 200)
