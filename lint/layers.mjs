@@ -38,6 +38,7 @@ export const LAYERS = {
   'config.ts': [...BASE, 'config'],
 
   access: BASE,
+  jwt: [...BASE, 'access', 'observability'],
 
   paxos: ['types'],
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
@@ -53,7 +54,7 @@ export const LAYERS = {
   'partition/hosting': [...HOST, 'detector', 'partition/replica'],
   'partition/routing': [...HOST, 'transport', 'partition/hosting'],
   'partition/records': [...HOST, 'partition/replica'],
-  controller: [...BASE, 'observability', 'access', 'partition'],
+  controller: [...BASE, 'observability', 'access', 'jwt', 'partition'],
 
   'consumer-groups/machine': [
     'types',

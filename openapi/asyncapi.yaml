@@ -857,6 +857,7 @@ components:
         - no-quorum
         - not-enough-in-sync
         - overloaded
+        - issuer-unavailable
         - draining
         - internal
         - outcome-unknown

@@ -1124,6 +1124,7 @@ components:
         - no-quorum
         - not-enough-in-sync
         - overloaded
+        - issuer-unavailable
         - draining
         - internal
         - outcome-unknown
@@ -3695,6 +3696,307 @@ components:
           format: int64
       additionalProperties: false
       description: Omitted limits are unchanged. `null` removes a limit.
+    ChangedIssuer:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+          description: Your name for the issuer.
+          example: backend
+        kind:
+          $ref: "#/components/schemas/IssuerKind"
+        issuer:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `iss` claim of its JWTs. Required for `jwt`.
+        audience:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `aud` claim must contain this. Required for `jwt`.
+        algorithms:
+          type: array
+          items:
+            $ref: "#/components/schemas/JwtAlgorithm"
+          minItems: 1
+          maxItems: 5
+          description: "The accepted algorithms. Default: all."
+        jwks:
+          $ref: "#/components/schemas/JsonWebKeySet"
+        jwksUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Where to fetch the keys. Default: OpenID discovery at `issuer`."
+        ca:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: The certificate of a private CA for fetching the keys, in PEM.
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/IssuerRule"
+          maxItems: 100
+          description: All matching rules add their grants.
+        blocked:
+          type: array
+          items:
+            type: string
+            minLength: 1
+            maxLength: 255
+            description: A subject.
+          maxItems: 1000
+          description: Subjects whose credentials are rejected.
+        issuedAfter:
+          type: string
+          format: date-time
+          description: Credentials that were issued earlier are rejected.
+          example: 2026-01-31T12:00:00.000Z
+        brokersBehind:
+          type: array
+          items:
+            type: string
+            description: The id of a broker.
+            example: "1"
+          description: The change holds at all brokers except these, which are down or did not confirm it in time.
+      required:
+        - name
+        - kind
+        - rules
+        - brokersBehind
+    IssuerKind:
+      type: string
+      enum:
+        - jwt
+        - certificate
+      description: Whether callers show JWTs or client certificates.
+    JwtAlgorithm:
+      type: string
+      enum:
+        - ES256
+        - EdDSA
+        - Ed25519
+        - RS256
+        - PS256
+    JsonWebKeySet:
+      type: object
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            additionalProperties: {}
+          description: JSON Web Keys (RFC 7517).
+      required:
+        - keys
+      additionalProperties: false
+      description: The public keys. Brokers then fetch nothing.
+    IssuerRule:
+      type: object
+      properties:
+        claim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.
+        value:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: "The exact value, or a prefix followed by `*`. Default: any value."
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$
+          maxItems: 100
+          description: What a matching caller may do. `{sub}` stands for its subject.
+        within:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$|^(?:read|produce|manage|join):[\w.-]{1,120}\.\{sub\}(?:\.[\w.-]{0,60}\*?)?$
+          maxItems: 100
+          description: The claim lists grants, and each counts if these cover it.
+        limits:
+          $ref: "#/components/schemas/Limits"
+      required:
+        - claim
+      additionalProperties: false
+    IssuerSpec:
+      type: object
+      properties:
+        kind:
+          $ref: "#/components/schemas/IssuerKind"
+        issuer:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `iss` claim of its JWTs. Required for `jwt`.
+        audience:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `aud` claim must contain this. Required for `jwt`.
+        algorithms:
+          type: array
+          items:
+            $ref: "#/components/schemas/JwtAlgorithm"
+          minItems: 1
+          maxItems: 5
+          description: "The accepted algorithms. Default: all."
+        jwks:
+          $ref: "#/components/schemas/JsonWebKeySet"
+        jwksUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Where to fetch the keys. Default: OpenID discovery at `issuer`."
+        ca:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: The certificate of a private CA for fetching the keys, in PEM.
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/IssuerRule"
+          maxItems: 100
+          description: All matching rules add their grants.
+        blocked:
+          type: array
+          items:
+            type: string
+            minLength: 1
+            maxLength: 255
+            description: A subject.
+          maxItems: 1000
+          description: Subjects whose credentials are rejected.
+        issuedAfter:
+          type: string
+          format: date-time
+          description: Credentials that were issued earlier are rejected.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - kind
+        - rules
+      additionalProperties: false
+    IssuerList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Issuer"
+      required:
+        - items
+    Issuer:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+          description: Your name for the issuer.
+          example: backend
+        kind:
+          $ref: "#/components/schemas/IssuerKind"
+        issuer:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `iss` claim of its JWTs. Required for `jwt`.
+        audience:
+          type: string
+          minLength: 1
+          maxLength: 512
+          description: The `aud` claim must contain this. Required for `jwt`.
+        algorithms:
+          type: array
+          items:
+            $ref: "#/components/schemas/JwtAlgorithm"
+          minItems: 1
+          maxItems: 5
+          description: "The accepted algorithms. Default: all."
+        jwks:
+          $ref: "#/components/schemas/JsonWebKeySet"
+        jwksUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Where to fetch the keys. Default: OpenID discovery at `issuer`."
+        ca:
+          type: string
+          minLength: 1
+          maxLength: 16384
+          description: The certificate of a private CA for fetching the keys, in PEM.
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/IssuerRule"
+          maxItems: 100
+          description: All matching rules add their grants.
+        blocked:
+          type: array
+          items:
+            type: string
+            minLength: 1
+            maxLength: 255
+            description: A subject.
+          maxItems: 1000
+          description: Subjects whose credentials are rejected.
+        issuedAfter:
+          type: string
+          format: date-time
+          description: Credentials that were issued earlier are rejected.
+          example: 2026-01-31T12:00:00.000Z
+        keyStatus:
+          $ref: "#/components/schemas/IssuerKeyStatus"
+      required:
+        - name
+        - kind
+        - rules
+    IssuerKeyStatus:
+      type: object
+      properties:
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The keys that the broker can use.
+          format: int64
+        fetchedAt:
+          type: string
+          format: date-time
+          description: When it last fetched them.
+          example: 2026-01-31T12:00:00.000Z
+        problem:
+          type: string
+          description: Why the last fetch failed.
+      required:
+        - count
+      description: The issuer’s keys at the responding broker.
+    ProtectedResource:
+      type: object
+      properties:
+        resource:
+          type: string
+          description: The URL of this broker.
+        authorization_servers:
+          type: array
+          items:
+            type: string
+          description: The issuers that publish their keys.
+        bearer_methods_supported:
+          type: array
+          items:
+            type: string
+          description: Always `header`.
+      required:
+        - resource
+        - bearer_methods_supported
   parameters: {}
 paths:
   /v1/topics:
@@ -3771,7 +4073,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -3909,7 +4211,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4004,7 +4306,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4141,7 +4443,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4235,7 +4537,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4533,7 +4835,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4723,7 +5025,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -4986,7 +5288,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -5213,7 +5515,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -5458,7 +5760,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -5711,7 +6013,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -5884,7 +6186,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6061,7 +6363,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6271,7 +6573,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6317,7 +6619,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6465,7 +6767,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6555,7 +6857,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6677,7 +6979,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -6799,7 +7101,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7084,7 +7386,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7309,7 +7611,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7424,7 +7726,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7515,7 +7817,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7627,7 +7929,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7793,7 +8095,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -7892,7 +8194,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8031,7 +8333,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8133,7 +8435,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8232,7 +8534,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8372,7 +8674,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8485,7 +8787,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8599,7 +8901,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8650,7 +8952,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8701,7 +9003,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8768,7 +9070,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8875,7 +9177,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -8940,7 +9242,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9005,7 +9307,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9070,7 +9372,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9121,7 +9423,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9258,7 +9560,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9356,7 +9658,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9436,7 +9738,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9501,7 +9803,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9564,7 +9866,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9643,7 +9945,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9728,7 +10030,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9785,7 +10087,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9864,7 +10166,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -9968,7 +10270,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10038,7 +10340,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10111,7 +10413,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10241,7 +10543,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10344,7 +10646,439 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/issuers/{issuer}:
+    put:
+      operationId: putIssuer
+      tags:
+        - access
+      summary: Accept the JWTs of an issuer, or client certificates
+      description: Creates or replaces the issuer. The change also applies to open connections. Once an issuer exists, every request needs credentials. If the source of the keys is new, the broker checks that it can fetch them. Needs `admin`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+            description: Your name for the issuer.
+            example: backend
+          required: true
+          description: Your name for the issuer.
+          name: issuer
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the issuer still has this ETag.
+          required: false
+          description: Apply the request only if the issuer still has this ETag.
+          name: if-match
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              kind: jwt
+              issuer: https://shop.example.org
+              audience: synod
+              jwks:
+                keys:
+                  - kty: OKP
+                    crv: Ed25519
+                    x: 2bax0aMmZg4kV2nmPa4dbOc2Jk4vIFwHBBUPpBIxLeQ
+              rules:
+                - claim: sub
+                  grants:
+                    - read:inbox.{sub}.*
+            schema:
+              $ref: "#/components/schemas/IssuerSpec"
+      responses:
+        "200":
+          description: Replaced.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this version of the issuer, for If-Match.
+              required: true
+              description: Identifies this version of the issuer, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangedIssuer"
+        "201":
+          description: Created.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this version of the issuer, for If-Match.
+              required: true
+              description: Identifies this version of the issuer, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangedIssuer"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    get:
+      operationId: getIssuer
+      tags:
+        - access
+      summary: Show an issuer and the state of its keys
+      description: Returns the view of the responding broker. Needs `admin`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+            description: Your name for the issuer.
+            example: backend
+          required: true
+          description: Your name for the issuer.
+          name: issuer
+          in: path
+      responses:
+        "200":
+          description: The issuer.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this version of the issuer, for If-Match.
+              required: true
+              description: Identifies this version of the issuer, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Issuer"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      operationId: deleteIssuer
+      tags:
+        - access
+      summary: Stop accepting the credentials of an issuer
+      description: Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+            description: Your name for the issuer.
+            example: backend
+          required: true
+          description: Your name for the issuer.
+          name: issuer
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the issuer still has this ETag.
+          required: false
+          description: Apply the request only if the issuer still has this ETag.
+          name: if-match
+          in: header
+      responses:
+        "200":
+          description: Deleted.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangedIssuer"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/issuers:
+    get:
+      operationId: listIssuers
+      tags:
+        - access
+      summary: List the issuers
+      description: Sorted by name. A cluster has at most 20, so the list has no pages. Needs `admin`.
+      responses:
+        "200":
+          description: The issuers.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/IssuerList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /.well-known/oauth-protected-resource:
+    get:
+      operationId: getProtectedResource
+      tags:
+        - access
+      summary: Show where OAuth clients can get a token
+      description: Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
+      security: []
+      responses:
+        "200":
+          description: The metadata.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ProtectedResource"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10391,7 +11125,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10437,7 +11171,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10484,7 +11218,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:

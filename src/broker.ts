@@ -16,6 +16,7 @@ import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
 import { ManagementServer } from './gateway/management.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
+import { describeIssuerMetrics } from './jwt/metrics.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
 import { countStages, type Stages } from './observability/stages.ts'
@@ -168,6 +169,11 @@ class Broker implements RunningBroker {
     })
     describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
+    describeIssuerMetrics(
+      metrics,
+      () => this.#composition.control?.services.access,
+      () => engine.time.nowMs(),
+    )
     describeGroupMetrics(
       this.#metrics,
       () => this.#composition.control?.services.groups.coordinators.all() ?? [],

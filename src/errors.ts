@@ -48,6 +48,7 @@ export const ERROR_CODES = [
   'no-quorum',
   'not-enough-in-sync',
   'overloaded',
+  'issuer-unavailable',
   'draining',
   'internal',
   'outcome-unknown',

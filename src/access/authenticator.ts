@@ -1,8 +1,11 @@
 import { SynodError } from '../errors.ts'
 import { covers, intersect, type Grant } from './grants.ts'
+import type { Issuer, Jwts } from './issuers.ts'
+import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
 import { refusal } from './requirements.ts'
+import { principalOf } from './rules.ts'
 import { SECRET_TOKEN_MS_MAX, signToken, TOKEN_LENGTH_MAX, TOKEN_PREFIX, verifyToken } from './tokens.ts'
 
 /** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
@@ -13,15 +16,19 @@ export interface Caller {
   readonly isRelayed: boolean
   /** The connection is encrypted, or comes from the broker's own machine. */
   readonly isPrivate: boolean
+  /** The connection's client certificate, if it counts for this request. A string says why it is not valid. */
+  readonly certificate?: Statement | string | undefined
 }
 
 /** The credentials in the metadata. */
 export interface Credentials {
-  /** No key exists. Expired keys count, so a cluster never opens by itself. */
+  /** No key and no issuer exists. Expired keys count, so a cluster never opens by itself. */
   readonly isEmpty: boolean
   /** Also knows the id `anonymous`. */
   key(id: string): Key | undefined
   keyByHash(hash: string): Key | undefined
+  /** Sorted by name. */
+  issuers(): readonly Issuer[]
 }
 
 export interface AuthenticatorOptions {
@@ -31,6 +38,7 @@ export interface AuthenticatorOptions {
   /** The first one signs tokens. All of them verify. */
   readonly clusterSecrets: () => readonly Buffer[]
   readonly wallMs: () => number
+  readonly jwts: Jwts
 }
 
 export interface TokenSpec {
@@ -40,6 +48,8 @@ export interface TokenSpec {
 }
 
 const BEARER = /^bearer +/i
+/** The header of a JWT begins with `{`. */
+const JWT_START = /^e[w-z]/
 const FIRST_KEY =
   'Create the first key on a broker’s machine: synod key create ops --grant admin --config broker.yaml'
 const WHY_CLOSED = {
@@ -53,22 +63,29 @@ export class Authenticator {
   readonly #options: AuthenticatorOptions
   /** A change replaces the entry of a key, so a cached principal is never stale. */
   readonly #keyPrincipals = new WeakMap<Key, Principal>()
+  readonly #issuedPrincipals = new WeakMap<Statement, { issuer: Issuer; principal: Principal }>()
 
   constructor(options: AuthenticatorOptions) {
     this.#options = options
   }
 
-  /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired'. */
+  /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
   identify(caller: Caller): Principal | Promise<Principal> {
     const { authorization } = caller
-    if (authorization === undefined) return this.#anonymous(caller.isRelayed)
+    if (authorization === undefined) return this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
     const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
     if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
     if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
     const anonymous = this.#anonymous(caller.isRelayed)
     // A proxy in front of an open cluster may pass on the credentials that it has checked itself.
     if (anonymous.isOpen) return anonymous
-    throw new SynodError('unauthenticated', 'The Authorization header holds neither a key nor a token.', {
+    if (anonymous.whyClosed === undefined && JWT_START.test(credential)) {
+      const verified = this.#options.jwts.verify(credential)
+      return verified instanceof Promise
+        ? verified.then((each) => this.resolve(each))
+        : this.resolve(verified)
+    }
+    throw new SynodError('unauthenticated', 'The Authorization header holds no key, token or JWT.', {
       hint: anonymous.whyClosed,
     })
   }
@@ -77,9 +94,11 @@ export class Authenticator {
   resolve(identity: Identity): Principal {
     if (identity.kind === 'anonymous') return this.#anonymous(identity.isRemote)
     if (identity.kind === 'key') return this.#ofKey(this.#existingKey(identity.keyId))
+    if (identity.kind === 'certificate') return this.#ofIssued(identity)
     const { expiresAtMs } = identity
     if (expiresAtMs <= this.#options.wallMs())
       throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
+    if (identity.kind === 'jwt') return this.#ofIssued(identity)
     if (identity.kind === 'cluster-secret')
       return { id: CLUSTER_SECRET, name: CLUSTER_SECRET, identity, grants: ADMIN, limits: {}, expiresAtMs }
     const key = this.#ofKey(this.#existingKey(identity.keyId))
@@ -135,6 +154,54 @@ export class Authenticator {
     if (openTo === 'all' || (openTo === 'local' && !isRemote))
       return { id: ANONYMOUS, name: ANONYMOUS, identity, grants: ADMIN, limits: {}, isOpen: true }
     return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits, whyClosed: WHY_CLOSED[openTo] }
+  }
+
+  /** Without an issuer for them, certificates are no credentials. */
+  #ofCertificate(caller: Caller): Principal | undefined {
+    const issuer = this.#options
+      .credentials()
+      .issuers()
+      .find(({ kind }) => kind === 'certificate')
+    const certificate = issuer && caller.certificate
+    if (issuer === undefined || certificate === undefined) return undefined
+    if (typeof certificate === 'object')
+      return this.#ofIssued({ kind: 'certificate', issuerName: issuer.name, ...certificate }, certificate)
+    throw new SynodError('unauthenticated', `The client certificate is not valid: ${certificate}.`, {
+      hint: 'Use a current certificate of a CA in the broker’s public.tls.clientCaFile, or send a key.',
+    })
+  }
+
+  /** `statement` is the same object in all requests with one credential, so the rules are evaluated once for it. */
+  #ofIssued(identity: JwtIdentity | CertificateIdentity, statement: Statement = identity): Principal {
+    const { credentials, jwts, wallMs } = this.#options
+    const { kind, issuerName, expiresAtMs } = identity
+    const issuer = credentials()
+      .issuers()
+      .find(({ name }) => name === issuerName)
+    if (issuer?.kind !== kind)
+      throw new SynodError('unauthenticated', `The issuer '${issuerName}' was removed.`, {
+        hint: 'Ask an administrator for other credentials.',
+      })
+    if (identity.kind === 'jwt' && issuer.kind === 'jwt' && !jwts.isTrusted(identity, issuer))
+      throw new SynodError(
+        'unauthenticated',
+        `The keys or settings of the issuer '${issuerName}' have changed.`,
+        {
+          hint: 'Get a new JWT.',
+        },
+      )
+    // TLS checks the expiry only in the handshake, and a connection can last for weeks.
+    if (kind === 'certificate' && expiresAtMs <= wallMs())
+      throw new SynodError(
+        'unauthenticated',
+        `The client certificate expired at ${new Date(expiresAtMs).toISOString()}.`,
+        { hint: 'Connect again with a new certificate.' },
+      )
+    const known = this.#issuedPrincipals.get(statement)
+    if (known?.issuer === issuer) return known.principal
+    const principal = principalOf(identity, issuer)
+    this.#issuedPrincipals.set(statement, { issuer, principal })
+    return principal
   }
 
   /** Looks the key up by its hash, so the time that this takes says nothing about a stored id or secret. */

@@ -1,5 +1,6 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { Caller, TokenSpec } from './authenticator.ts'
+import type { Issuer, IssuerSpec, KeyStatus } from './issuers.ts'
 import type { Key, KeyChange, KeySpec } from './keys.ts'
 import type { Author, Identity, Principal } from './principal.ts'
 
@@ -17,7 +18,7 @@ export interface Propagated<Value> {
 export interface Access {
   /**
    * Returns a promise only if it has to wait, which is never the case for a key at a running broker.
-   * Errors: 'unauthenticated', 'token-expired', and 'no-leader' while the broker starts.
+   * Errors: 'unauthenticated', 'token-expired', 'overloaded', 'issuer-unavailable', and 'no-leader' while the broker starts.
    */
   identify(caller: Caller): Principal | Promise<Principal>
   /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
@@ -41,4 +42,18 @@ export interface Access {
   ): Promise<Propagated<Key>>
   /** Errors: those of `alterKey`. */
   revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
+
+  /** Sorted by name. */
+  issuers(): readonly Issuer[]
+  /** Undefined unless this is an issuer of JWTs. */
+  keyStatus(issuerName: string): KeyStatus | undefined
+  /** Errors: 'invalid-config', 'etag-mismatch'. */
+  putIssuer(
+    name: string,
+    spec: IssuerSpec,
+    ifVersion: string | undefined,
+    by: Author,
+  ): Promise<Propagated<Issuer> & { readonly isNew: boolean }>
+  /** Errors: 'not-found', 'etag-mismatch'. */
+  deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>>
 }

@@ -1,4 +1,5 @@
 import type { Grant } from './grants.ts'
+import type { CertificateIdentity, JwtIdentity } from './statement.ts'
 
 /** The id of the principal without credentials, and of the key entry that holds its grants. */
 export const ANONYMOUS = 'anonymous'
@@ -34,17 +35,21 @@ export type Identity =
       readonly expiresAtMs: number
     }
   | { readonly kind: 'cluster-secret'; readonly expiresAtMs: number }
+  | JwtIdentity
+  | CertificateIdentity
 
 /** The caller of a request, with its rights at one moment. Long requests renew it with `Authenticator.resolve`. */
 export interface Principal {
-  /** `key:ID`, `anonymous` or `cluster-secret`. A token has the id of its key. */
+  /** `key:ID`, `jwt:ISSUER/SUBJECT`, `certificate:SUBJECT`, `anonymous` or `cluster-secret`. A token has the id of its key. */
   readonly id: string
-  /** For people: the name of the key, followed by the subject of a token. */
+  /** For people: the name of the key, followed by the subject of a token. For others, the end of the id. */
   readonly name: string
   readonly identity: Identity
   readonly grants: readonly Grant[]
   readonly limits: Limits
   readonly expiresAtMs?: number | undefined
+  /** The version of the issuer whose rules gave these grants. */
+  readonly issuer?: { readonly name: string; readonly version: string }
   /** The cluster has no credentials and asks for none, so the anonymous principal may do everything. */
   readonly isOpen?: true
   /** For an anonymous caller of a cluster that has no key yet: how to create one. */
@@ -64,8 +69,10 @@ export const UNKNOWN_CALLER: Principal = {
 export interface Author {
   readonly principal: string
   readonly keyId?: string | undefined
+  readonly issuer?: Principal['issuer'] | undefined
 }
 
-export function authorOf({ id, identity }: Principal): Author {
+export function authorOf({ id, identity, issuer }: Principal): Author {
+  if (issuer !== undefined) return { principal: id, issuer }
   return 'keyId' in identity ? { principal: id, keyId: identity.keyId } : { principal: id }
 }

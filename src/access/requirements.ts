@@ -67,10 +67,15 @@ export function refusal(principal: Principal, missing: readonly Grant[]): SynodE
   return new SynodError(
     'forbidden',
     `The request needs ${grants}, which '${principal.name}' does not have.`,
-    {
-      facts,
-    },
+    { hint: rulesHint(principal), facts },
   )
+}
+
+/** The usual hint is about keys. */
+function rulesHint({ issuer, grants }: Principal): string | undefined {
+  if (issuer === undefined) return undefined
+  const what = grants.length === 0 ? 'any grant' : 'this'
+  return `No rule of the issuer gives you ${what}. An administrator can compare your claims with: synod issuer show ${issuer.name}`
 }
 
 function nameFor(right: Right, { topic, group }: Target): string | undefined {

@@ -9,7 +9,7 @@ export const TOKEN_LENGTH_MAX = 8 * 1024
 /** Brokers reject a token of the cluster secret that lasts longer. Commands use half, to allow for clock differences. */
 export const SECRET_TOKEN_MS_MAX = 60_000
 
-export type TokenClaims = Exclude<Identity, { kind: 'anonymous' | 'key' }>
+export type TokenClaims = Extract<Identity, { kind: 'token' | 'cluster-secret' }>
 
 /** A token is `synod_token_<claims>.<HMAC-SHA256>` in base64url. It is stored nowhere, so creating one needs no write. */
 export function signToken(clusterSecret: Buffer, claims: TokenClaims): string {

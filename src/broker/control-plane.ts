@@ -70,6 +70,7 @@ export class ControlPlane {
 
   stop(error: SynodError): void {
     for (const duty of this.#duties) duty.stop()
+    this.services.access.stop()
     for (const partition of this.#options.engine.registry.partitions()) partition.stop(error)
     this.group.stop(error)
   }

@@ -50,6 +50,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       controller: calls,
       calls: router.calls,
       clock: engine.clock,
+      log: engine.logger,
       wallMs: () => engine.time.nowMs(),
       clusterSecrets: () => engine.secrets.all(),
       isAlive: (broker) => heartbeats.isAlive(broker),

@@ -53,7 +53,7 @@ export class ProblemError extends CommandError {
 
 /** The broker's general hints about access are written for HTTP clients. */
 function hintOf({ code, scope = '', hint }: Problem): string | undefined {
-  if (code === 'forbidden' && scope !== '')
+  if (code === 'forbidden' && scope !== '' && hint?.includes('synod issuer') !== true)
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
   if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
   if (code === 'unauthenticated' && hint?.includes('Authorization') === true)

@@ -32,6 +32,10 @@ const COMMANDS: Readonly<
   },
   key: { summary: 'create, list, change and revoke keys', load: () => import('./commands/access/key.ts') },
   token: { summary: 'create short-lived tokens', load: () => import('./commands/access/token.ts') },
+  issuer: {
+    summary: 'accept JWTs or client certificates',
+    load: () => import('./commands/access/issuer.ts'),
+  },
   whoami: {
     summary: 'show your credentials and their grants',
     load: () => import('./commands/access/whoami.ts'),

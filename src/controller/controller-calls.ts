@@ -119,12 +119,14 @@ export class ControllerCalls {
   }
 }
 
-/** A repeated delete could hit a new topic of the same name. A repeated change of a key could undo its revocation. */
+/** A repeated delete could hit a new topic of the same name. A repeated change of credentials could undo a revocation. */
 const NOT_IDEMPOTENT: readonly ControllerRequest['kind'][] = [
   'deleteTopic',
   'createKey',
   'alterKey',
   'revokeKey',
+  'putIssuer',
+  'deleteIssuer',
 ]
 
 function effectOf({ kind }: ControllerRequest): CallEffect {

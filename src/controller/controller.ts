@@ -51,10 +51,14 @@ export class Controller {
     throwIfRefused(outcome)
     return {
       slot,
-      created: outcome.kind === 'created' || (outcome.kind === 'repeated' && outcome.created),
+      created:
+        outcome.kind === 'created' ||
+        (outcome.kind === 'repeated' && outcome.created) ||
+        (outcome.kind === 'issuer' && outcome.isNew),
       topicId: topicIdOf(outcome),
       operation: outcome.kind === 'operation' ? outcome.operation.id : undefined,
       key: outcome.kind === 'key' ? outcome.key : undefined,
+      issuer: outcome.kind === 'issuer' ? outcome.issuer : undefined,
     }
   }
 
@@ -97,6 +101,8 @@ export class Controller {
       case 'createKey':
       case 'alterKey':
       case 'revokeKey':
+      case 'putIssuer':
+      case 'deleteIssuer':
         return request
       case 'registerBroker':
         return { kind: 'registerBroker', broker: request.broker }

@@ -1,3 +1,4 @@
+import type { Issuer } from '../access/issuers.ts'
 import type { Key } from '../access/keys.ts'
 import type { Author } from '../access/principal.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
@@ -9,7 +10,7 @@ import type { CommandOf, OperationSpec } from './metadata/commands.ts'
 export type ControllerRequest = Request & { readonly by?: Author | undefined }
 
 /** The controller proposes these unchanged. */
-export type AccessRequest = CommandOf<'createKey' | 'alterKey' | 'revokeKey'>
+export type AccessRequest = CommandOf<'createKey' | 'alterKey' | 'revokeKey' | 'putIssuer' | 'deleteIssuer'>
 
 type Request =
   | AccessRequest
@@ -50,4 +51,6 @@ export interface ControllerAnswer {
   readonly operation?: string | undefined
   /** The key that was created, altered or revoked. */
   readonly key?: Key | undefined
+  /** The issuer that was stored or deleted. */
+  readonly issuer?: Issuer | undefined
 }

@@ -15,6 +15,7 @@ import { Admission } from './server/byte-budget.ts'
 import { admit, admitAgain, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
+import { withResourceMetadata } from './server/protected-resource.ts'
 import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
 
@@ -167,7 +168,8 @@ export class Dispatcher {
     const problem = toProblem(error, context.requestId, context.path, isIdempotent)
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
-    sendProblem(request, response, withCredentialsHint(problem, request), this.#gateway.options)
+    const explained = withResourceMetadata(withCredentialsHint(problem, request), context.ports, context.host)
+    sendProblem(request, response, explained, this.#gateway.options)
   }
 }
 

@@ -67,6 +67,7 @@ export const PROBLEMS = {
   draining: retryable(503, 'The broker is shutting down'),
   internal: uncertain(500, 'The broker had an internal error'),
   'outcome-unknown': uncertain(504, 'The request may or may not have taken effect'),
+  'issuer-unavailable': retryable(503, 'The keys of the JWT’s issuer are not available'),
   'replica-behind': retryable(504, 'This replica is behind'),
   'replica-damaged': retryable(503, 'This replica is repairing corrupt entries'),
   'partial-append': uncertain(503, 'Only some partitions stored their records'),
@@ -159,6 +160,8 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'no-quorum': 'Bring the missing brokers back, then retry. See GET /v1/brokers or `synod doctor`.',
   'not-enough-in-sync': 'Retry, or lower minInSync. GET …/partitions/{p}/paxos shows which replicas lag.',
   overloaded: 'Retry with backoff and fewer concurrent requests, or use another broker.',
+  'issuer-unavailable':
+    'Retry, or use another broker. An administrator sees the cause with `synod issuer list`.',
   draining: 'Retry on another broker. GET /v1/brokers lists them.',
   internal: 'Retry reads and idempotent writes. If the error persists, give the requestId to your operator.',
   'outcome-unknown':
@@ -240,11 +243,12 @@ export function problemHeaders(problem: Problem): Record<string, string> {
 }
 
 /** RFC 6750, 3. A request without credentials gets no error code. */
-function challengeOf({ code, scope }: Problem): string | undefined {
+function challengeOf({ code, scope, resourceMetadata }: Problem): string | undefined {
+  const metadata = typeof resourceMetadata === 'string' ? `, resource_metadata="${resourceMetadata}"` : ''
   const needed = typeof scope === 'string' && scope !== '' ? `, scope="${scope}"` : ''
-  if (code === 'forbidden') return `Bearer realm="synod", error="insufficient_scope"${needed}`
+  if (code === 'forbidden') return `Bearer realm="synod", error="insufficient_scope"${needed}${metadata}`
   if (code !== 'unauthenticated' && code !== 'token-expired') return undefined
-  return `Bearer realm="synod"${scope === undefined ? ', error="invalid_token"' : needed}`
+  return `Bearer realm="synod"${scope === undefined ? ', error="invalid_token"' : needed}${metadata}`
 }
 
 /** Ranks failures: an unknown outcome (504, 500) is worst, then unavailability (503), then the rest. */

@@ -58,7 +58,19 @@ const FIRST = ['createTopic', 'moveReplicas', 'createGroup']
 /** These run last, because they are destructive. */
 const LAST = ['deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
 /** These run after all others, because the first key closes the cluster. */
-const WITH_KEY = ['createKey', 'createToken', 'listKeys', 'getKey', 'alterKey', 'revokeKey']
+const WITH_KEY = [
+  'createKey',
+  'createToken',
+  'listKeys',
+  'getKey',
+  'alterKey',
+  'revokeKey',
+  'putIssuer',
+  'listIssuers',
+  'getIssuer',
+  'getProtectedResource',
+  'deleteIssuer',
+]
 
 /** The request of an operation with every example that the document has for it. */
 function requestOf(method: string, path: string, operation: Operation, known: Known) {

@@ -1,4 +1,5 @@
 import { Authenticator } from '../../src/access/authenticator.ts'
+import type { Jwts } from '../../src/access/issuers.ts'
 import type { Access } from '../../src/access/port.ts'
 import { CLUSTER_SECRET, type Author } from '../../src/access/principal.ts'
 import { AccessTable } from '../../src/controller/access/access-table.ts'
@@ -14,10 +15,13 @@ export function openAccess(): Access {
     openTo: () => 'all',
     clusterSecrets: () => [],
     wallMs: Date.now,
+    // An open cluster verifies no JWTs.
+    jwts: {} as Jwts,
   })
   const implemented: Partial<Access> = {
     identify: (caller) => authenticator.identify(caller),
     resolve: (identity) => authenticator.resolve(identity),
+    issuers: () => table.issuers(),
     onChange: () => () => {},
   }
   return implemented as Access

@@ -47,7 +47,10 @@ export function warningText(sentence: string): string {
 }
 
 /** `consequence` says what such a broker does until it has caught up. */
-export function behindText({ brokersBehind }: ChangedKeyJson, consequence: string): string | undefined {
+export function behindText(
+  { brokersBehind }: Pick<ChangedKeyJson, 'brokersBehind'>,
+  consequence: string,
+): string | undefined {
   if (brokersBehind.length === 0) return undefined
   const who = `${brokersBehind.length === 1 ? 'Broker' : 'Brokers'} ${brokersBehind.join(', ')}`
   return warningText(
@@ -71,7 +74,7 @@ function expiryText(time: string): string {
   return Date.parse(time) > Date.now() ? relativeText(time) : 'expired'
 }
 
-function relativeText(time: string): string {
+export function relativeText(time: string): string {
   const aheadMs = Date.parse(time) - Date.now()
   if (Math.abs(aheadMs) < 2_000) return 'now'
   return aheadMs > 0 ? `in ${durationText(aheadMs)}` : `${durationText(-aheadMs)} ago`

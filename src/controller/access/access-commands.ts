@@ -5,6 +5,7 @@ import type { Command, CommandOf } from '../metadata/commands.ts'
 import { refused, type MetadataApplied, type Problem } from '../metadata/outcomes.ts'
 import type { Tables } from '../metadata/tables.ts'
 import type { AccessTable } from './access-table.ts'
+import { deleteIssuer, putIssuer } from './issuer-commands.ts'
 
 /** A command that a client can request. */
 type ClientCommand = Command extends infer Each
@@ -26,6 +27,8 @@ const REQUIRED: Readonly<Record<ClientCommand['kind'], Requirement>> = {
   createKey: 'admin',
   alterKey: 'admin',
   revokeKey: 'admin',
+  putIssuer: 'admin',
+  deleteIssuer: 'admin',
 }
 
 /**
@@ -37,10 +40,16 @@ export function authorProblem(command: Command, access: AccessTable): Problem | 
   if (!('by' in command) || command.by === undefined) return undefined
   const topic = 'name' in command ? command.name : undefined
   if (isAllowed(command.by, REQUIRED[command.kind], topic, access)) return undefined
+  if (command.by.issuer !== undefined && access.issuer(command.by.issuer.name) !== undefined)
+    return {
+      code: 'replica-behind',
+      detail: `The issuer '${command.by.issuer.name}' changed while the request was under way.`,
+      hint: 'Send the request again, so that the new rules apply.',
+    }
   if (command.by.principal === ANONYMOUS)
     return {
       code: 'unauthenticated',
-      detail: 'The cluster has a key by now, so the request needs credentials.',
+      detail: 'The cluster has a key or an issuer by now, so the request needs credentials.',
     }
   return {
     code: 'forbidden',
@@ -56,11 +65,13 @@ function isAllowed(
   access: AccessTable,
 ): boolean {
   if (by.principal === CLUSTER_SECRET) return true
+  // Commands do not carry claims. The broker's decision holds as long as the rules that it used are unchanged.
+  if (by.issuer !== undefined) return access.issuer(by.issuer.name)?.version === by.issuer.version
   if (by.keyId === undefined) return access.isEmpty
   return permits(access.key(by.keyId)?.grants ?? [], requirement, { topic })
 }
 
-export const ACCESS_HANDLERS = { createKey, alterKey, revokeKey }
+export const ACCESS_HANDLERS = { createKey, alterKey, revokeKey, putIssuer, deleteIssuer }
 
 function createKey({ key }: CommandOf<'createKey'>, { access }: Tables): MetadataApplied {
   if (access.key(key.id) !== undefined)

@@ -1,9 +1,14 @@
+import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { Authenticator, type Caller, type TokenSpec } from '../../access/authenticator.ts'
+import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
 import type { Access, Propagated } from '../../access/port.ts'
 import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
+import { checkSource } from '../../jwt/check-source.ts'
+import { JwtVerifier } from '../../jwt/verifier.ts'
+import type { Logger } from '../../observability/logger.ts'
 import { json, type Call } from '../../partition/routing/call.ts'
 import type { CallTable } from '../../partition/routing/call-table.ts'
 import type { Timers } from '../../time/clock.ts'
@@ -24,6 +29,7 @@ export interface AccessOptions {
   readonly controller: ControllerCalls
   readonly calls: CallTable
   readonly clock: Timers
+  readonly log: Logger
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
   readonly isAlive: (broker: BrokerId) => boolean
@@ -34,10 +40,11 @@ export interface AccessOptions {
   readonly isInsecure: boolean
 }
 
-/** Identifies callers from this broker's metadata, and changes keys through the controller. */
+/** Identifies callers from this broker's metadata, and changes keys and issuers through the controller. */
 export class AccessService implements Access {
   readonly #options: AccessOptions
   readonly #authenticator: Authenticator
+  readonly #jwts: JwtVerifier
   readonly #applied: Call<number, undefined>
   readonly #listeners = new Set<() => void>()
   readonly #catchingUp = new Waiters<0>()
@@ -53,8 +60,15 @@ export class AccessService implements Access {
     const { group, calls, clock } = options
     this.#catchUpUntilMs = clock.nowMs() + CATCH_UP_MS
     this.#hadMetadata = group.metadata.clusterId !== ''
+    this.#jwts = new JwtVerifier({
+      ...options,
+      issuers: () => this.issuers(),
+      onWithdrawn: () => this.changed(),
+    })
+    this.#jwts.followIssuers()
     this.#authenticator = new Authenticator({
       ...options,
+      jwts: this.#jwts,
       credentials: () => group.metadata.access,
       openTo: () => this.#openTo(),
     })
@@ -78,8 +92,13 @@ export class AccessService implements Access {
     this.#catchingUp.wake(0)
   }
 
-  /** The keys or the members have changed, and with them possibly the rights of callers. */
+  stop(): void {
+    this.#jwts.stop()
+  }
+
+  /** The keys, the issuers or the members have changed, and with them possibly the rights of callers. */
   changed(): void {
+    this.#jwts.followIssuers()
     for (const listener of this.#listeners) listener()
   }
 
@@ -160,6 +179,37 @@ export class AccessService implements Access {
 
   revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>> {
     return this.#changeKey({ kind: 'revokeKey', id, ifRevision, by })
+  }
+
+  issuers(): readonly Issuer[] {
+    return this.#options.group.metadata.access.issuers()
+  }
+
+  keyStatus(issuerName: string): KeyStatus | undefined {
+    return this.#jwts.keyStatus(issuerName)
+  }
+
+  async putIssuer(
+    name: string,
+    given: IssuerSpec,
+    ifVersion: string | undefined,
+    by: Author,
+  ): ReturnType<Access['putIssuer']> {
+    const before = this.issuers()
+      .filter((each) => each.kind === 'jwt')
+      .find((each) => each.name === name)
+    const spec = given.kind === 'jwt' ? await checkSource(given, before) : given
+    const version = hash('sha256', JSON.stringify(spec), 'base64url').slice(0, 22)
+    return this.#changeIssuer({ kind: 'putIssuer', issuer: { ...spec, name, version }, ifVersion, by })
+  }
+
+  deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>> {
+    return this.#changeIssuer({ kind: 'deleteIssuer', name, ifVersion, by })
+  }
+
+  async #changeIssuer(request: AccessRequest): ReturnType<Access['putIssuer']> {
+    const { issuer, created, slot } = await this.#options.controller.commit(request)
+    return { value: issuer!, isNew: created, brokersBehind: await this.#propagate(slot) }
   }
 
   async #changeKey(request: AccessRequest): Promise<Propagated<Key>> {

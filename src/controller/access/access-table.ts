@@ -1,4 +1,5 @@
 import type { Credentials } from '../../access/authenticator.ts'
+import type { Issuer } from '../../access/issuers.ts'
 import type { Key } from '../../access/keys.ts'
 import { ANONYMOUS } from '../../access/principal.ts'
 
@@ -13,14 +14,16 @@ const DEFAULT_ANONYMOUS: Key = {
   revision: 0,
 }
 
-/** The cluster's keys, indexed by id and by hash. */
+/** The cluster's keys, indexed by id and by hash, and its issuers. */
 export class AccessTable implements Credentials {
   readonly #keys = new Map<string, Key>()
   readonly #byHash = new Map<string, Key>()
   readonly #changedKeys = new Set<string>()
+  #issuers: readonly Issuer[] = []
+  readonly #changedIssuers = new Set<string>()
 
   get isEmpty(): boolean {
-    return this.keyCount === 0
+    return this.keyCount === 0 && this.#issuers.length === 0
   }
 
   /** Without the anonymous entry. */
@@ -61,6 +64,36 @@ export class AccessTable implements Credentials {
   takeChangedKeys(): readonly (readonly [id: string, key: Key | undefined])[] {
     const changed = [...this.#changedKeys].map((id) => [id, this.#keys.get(id)] as const)
     this.#changedKeys.clear()
+    return changed
+  }
+
+  /** Sorted by name. Each change replaces the array. */
+  issuers(): readonly Issuer[] {
+    return this.#issuers
+  }
+
+  issuer(name: string): Issuer | undefined {
+    return this.#issuers.find((issuer) => issuer.name === name)
+  }
+
+  putIssuer(issuer: Issuer): void {
+    this.deleteIssuer(issuer.name)
+    this.restoreIssuer(issuer)
+  }
+
+  restoreIssuer(issuer: Issuer): void {
+    this.#issuers = [...this.#issuers, issuer].sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  deleteIssuer(name: string): void {
+    this.#issuers = this.#issuers.filter((issuer) => issuer.name !== name)
+    this.#changedIssuers.add(name)
+  }
+
+  /** The issuers that changed since the last call; undefined means deleted. */
+  takeChangedIssuers(): readonly (readonly [name: string, issuer: Issuer | undefined])[] {
+    const changed = [...this.#changedIssuers].map((name) => [name, this.issuer(name)] as const)
+    this.#changedIssuers.clear()
     return changed
   }
 }

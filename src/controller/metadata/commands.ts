@@ -5,6 +5,7 @@ import type { FeatureLevel } from '../../types/feature-level.ts'
 import { brokerId, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../types/topic.ts'
+import { issuerName, issuerSchema, issuerVersion } from '../access/issuer-schema.ts'
 import { isTopicName } from './topic-config.ts'
 
 export const PARTITIONS_PER_CLUSTER_MAX = 20_000
@@ -29,7 +30,13 @@ const replicas = z.array(broker).min(1).max(REPLICATION_FACTOR_MAX).readonly()
 const partitions = z.array(replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readonly()
 
 /** Set if a client requested the command. See `authorProblem`. */
-const by = z.strictObject({ principal: z.string().max(512), keyId: z.string().max(64).optional() }).optional()
+const by = z
+  .strictObject({
+    principal: z.string().max(512),
+    keyId: z.string().max(64).optional(),
+    issuer: z.strictObject({ name: issuerName, version: issuerVersion }).optional(),
+  })
+  .optional()
 const keyId = z.string().regex(KEY_ID)
 const keyName = z.string().regex(KEY_NAME)
 const grants = z.array(z.string().regex(GRANT)).max(GRANTS_MAX).readonly()
@@ -193,6 +200,8 @@ export const COMMANDS = [
     by,
   }),
   command('revokeKey', 2, { id: keyId, ifRevision: whole.optional(), by }),
+  command('putIssuer', 2, { issuer: issuerSchema(limits(whole)), ifVersion: issuerVersion.optional(), by }),
+  command('deleteIssuer', 2, { name: issuerName, ifVersion: issuerVersion.optional(), by }),
 ] as const
 
 export type Command = Readonly<z.output<(typeof COMMANDS)[number]['schema']>>

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import type { Issuer } from '../../access/issuers.ts'
 import type { Key } from '../../access/keys.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
@@ -21,6 +22,7 @@ import type { TopicEntry } from './topic-table.ts'
  * | 4   | u32 operation number | OperationEntry |
  * | 5   | u48 number           | FormerRequest  |
  * | 6   | key id               | Key            |
+ * | 7   | issuer name          | Issuer         |
  *
  * Decoding fills in defaults for fields that older versions did not write.
  */
@@ -30,6 +32,7 @@ const TOPIC = 3
 const OPERATION = 4
 const FORMER_REQUEST = 5
 const KEY = 6
+const ISSUER = 7
 
 export type StoredEntry =
   | { readonly kind: 'cluster'; readonly cluster: ClusterEntry }
@@ -38,6 +41,7 @@ export type StoredEntry =
   | { readonly kind: 'operation'; readonly entry: OperationEntry }
   | { readonly kind: 'former-request'; readonly entry: FormerRequest }
   | { readonly kind: 'key'; readonly key: Key }
+  | { readonly kind: 'issuer'; readonly issuer: Issuer }
 
 /** An undefined entry deletes the row. */
 function rowOf(key: Buffer, entry: object | undefined): Row {
@@ -73,6 +77,10 @@ export function keyRow(id: string, key: Key | undefined): Row {
   return rowOf(Buffer.concat([Buffer.of(KEY), Buffer.from(id)]), key)
 }
 
+export function issuerRow(name: string, issuer: Issuer | undefined): Row {
+  return rowOf(Buffer.concat([Buffer.of(ISSUER), Buffer.from(name)]), issuer)
+}
+
 /** All rows as of now, in key order. Entries are immutable, so topics, the bulk of them, can be encoded later. */
 export function checkpointRows(tables: Tables): Iterable<Row> {
   const { cluster, members, topics, operations, formerRequests, access } = tables
@@ -83,6 +91,7 @@ export function checkpointRows(tables: Tables): Iterable<Row> {
     ...operations.entries().map((entry) => operationRow(entry.operation.id, entry)),
     ...formerRequests.entries().map((entry) => formerRequestRow(entry.number, entry)),
     ...access.keys().map((key) => keyRow(key.id, key)),
+    ...access.issuers().map((issuer) => issuerRow(issuer.name, issuer)),
   ]
   return (function* () {
     yield* first
@@ -114,6 +123,8 @@ export function decodeRow(row: Row): StoredEntry {
       return { kind: 'former-request', entry: value as FormerRequest }
     case KEY:
       return { kind: 'key', key: value as Key }
+    case ISSUER:
+      return { kind: 'issuer', issuer: value as Issuer }
     default:
       invariant(row.key[0] === TOPIC, 'Rows of the metadata have a known tag.', row.key[0])
       return { kind: 'topic', entry: readTopic(value as TopicEntry) }

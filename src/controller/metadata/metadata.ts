@@ -20,6 +20,7 @@ import {
   clusterRow,
   decodeRow,
   formerRequestRow,
+  issuerRow,
   keyRow,
   operationRow,
   topicRow,
@@ -49,7 +50,7 @@ const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
   ...ACCESS_HANDLERS,
 }
 
-/** The cluster's topics, brokers, operations and keys, as a deterministic state machine. */
+/** The cluster's topics, brokers, operations, keys and issuers, as a deterministic state machine. */
 export class Metadata implements StateMachine<MetadataApplied> {
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
@@ -81,7 +82,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.cluster.clusterId
   }
 
-  get access(): Pick<AccessTable, 'isEmpty' | 'key' | 'keyByHash' | 'keys'> {
+  get access(): Pick<AccessTable, 'isEmpty' | 'key' | 'keyByHash' | 'keys' | 'issuers'> {
     return this.#tables.access
   }
 
@@ -218,6 +219,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
       rows.push(formerRequestRow(number, entry))
     for (const [name, entry] of this.#tables.topics.takeChanged()) rows.push(topicRow(name, entry))
     for (const [id, key] of this.#tables.access.takeChangedKeys()) rows.push(keyRow(id, key))
+    for (const [name, issuer] of this.#tables.access.takeChangedIssuers()) rows.push(issuerRow(name, issuer))
     this.#storedCluster = this.#tables.cluster
     return rows
   }
@@ -244,6 +246,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
       else if (stored.kind === 'operation') this.#tables.operations.restore(stored.entry)
       else if (stored.kind === 'former-request') this.#tables.formerRequests.restore(stored.entry)
       else if (stored.kind === 'key') this.#tables.access.restoreKey(stored.key)
+      else if (stored.kind === 'issuer') this.#tables.access.restoreIssuer(stored.issuer)
       else this.#tables.topics.restore(stored.entry)
       // The level is in the first row, so this stops before rows that only a newer version can read.
       this.#checkLevel()

@@ -1,3 +1,4 @@
+import type { Issuer } from '../../access/issuers.ts'
 import type { Key } from '../../access/keys.ts'
 import type { LevelRange } from '../../types/feature-level.ts'
 import type { GroupId, TopicId } from '../../types/ids.ts'
@@ -43,6 +44,8 @@ export type MetadataOutcome =
   | { readonly kind: 'operation'; readonly operation: Operation }
   /** The key after the command, or its last state if it was revoked. */
   | { readonly kind: 'key'; readonly key: Key }
+  /** The issuer after the command, or its last state if it was deleted. */
+  | { readonly kind: 'issuer'; readonly issuer: Issuer; readonly isNew: boolean }
   | { readonly kind: 'carried-out' }
   /** The command's precondition no longer holds. Nothing changed. */
   | { readonly kind: 'outdated' }

@@ -4,7 +4,8 @@ import type { Tables } from './tables.ts'
 
 /** The events that replace those of the commands that a reset to a checkpoint skipped. */
 export function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
-  if (!isDeepStrictEqual(before.access.keys(), after.access.keys())) yield { kind: 'access-changed' }
+  const credentialsOf = ({ access }: Tables) => [access.keys(), access.issuers()]
+  if (!isDeepStrictEqual(credentialsOf(before), credentialsOf(after))) yield { kind: 'access-changed' }
   for (const topic of before.topics.all()) {
     if (after.topics.get(topic.name)?.topic.id !== topic.id)
       yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }

@@ -14,7 +14,14 @@ const ALWAYS_CODES = [
 /** Errors of every operation that is not public. The document adds them, because it knows each route's `access`. */
 export const ACCESS_CODES = ['unauthenticated', 'token-expired', 'forbidden'] as const
 /** Errors of a struggling broker or connection. They are documented as the `default` response. */
-const RARE_CODES = ['request-timeout', 'headers-too-large', 'overloaded', 'draining', 'internal'] as const
+const RARE_CODES = [
+  'request-timeout',
+  'headers-too-large',
+  'overloaded',
+  'issuer-unavailable',
+  'draining',
+  'internal',
+] as const
 export const COMMON_CODES: readonly ErrorCode[] = [...ALWAYS_CODES, ...ACCESS_CODES, ...RARE_CODES]
 
 const problemContent = { 'application/problem+json': { schema: problemSchema } }

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { z } from '@hono/zod-openapi'
 
 import { CALLER_ENDPOINTS } from '../access/caller-endpoints.ts'
+import { ISSUER_ENDPOINTS } from '../access/issuer-endpoints.ts'
 import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
@@ -41,6 +42,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...OPERATION_ENDPOINTS,
   ...CALLER_ENDPOINTS,
   ...KEY_ENDPOINTS,
+  ...ISSUER_ENDPOINTS,
   honoEndpoint({
     route: {
       method: 'get',

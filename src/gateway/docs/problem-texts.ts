@@ -85,6 +85,9 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   internal: 'An unexpected error occurred. The broker’s log has the details under the `requestId`.',
   'outcome-unknown':
     'The request was sent to the leader, but no result arrived in time. It may still take effect later. Calls to a consumer group are safe to repeat.',
+  'issuer-unavailable':
+    'The broker has no key for this JWT, and cannot fetch the keys of its issuer. Keys that it has fetched ' +
+    'before stay valid for 24 hours, or until it restarts.',
   'replica-behind':
     'The replica did not catch up in time with the records that `Read-After`, `from` or `consistency` require.',
   'replica-damaged':
@@ -239,6 +242,7 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
   draining: [...PRODUCE, 'This broker is shutting down.'],
   internal: [...PRODUCE, 'The broker failed to process this request.'],
   'outcome-unknown': [...PRODUCE, 'Partition 0 did not respond within 6000 ms.'],
+  'issuer-unavailable': ['-H @jwt.header', RECORDS, 'This broker cannot fetch the keys of the JWT’s issuer.'],
   'replica-behind': ["-H 'Read-After: 0@41'", PAGE, 'This replica has committed up to offset 38.'],
   'replica-damaged': ['', `${PAGE}?from=17`, 'Offset 17 of partition 0 is damaged on this broker.'],
   'partial-append': [

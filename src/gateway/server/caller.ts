@@ -9,6 +9,7 @@ import { SynodError } from '../../errors.ts'
 import { isLoopback } from '../../types/loopback.ts'
 import type { Ports } from '../ports.ts'
 import type { Problem } from '../problem.ts'
+import { clientCertificateOf } from './client-certificate.ts'
 
 /**
  * What an operation asks of its caller: a requirement, or one of these:
@@ -42,6 +43,14 @@ export class RequestCaller implements Caller {
     const named = Array.from(forwarded?.matchAll(/\bfor="?([^;,"]*)/gi) ?? [], ([, address]) => address)
     const addresses = [named, forwardedFor ?? [], realIp ?? []].flat().flatMap((list) => list!.split(','))
     return addresses.some((address) => !isLoopback(withoutPort(address.trim())))
+  }
+
+  /** The certificate of a proxy says nothing about the clients behind it. */
+  get certificate(): Caller['certificate'] {
+    const { forwarded, via, 'x-forwarded-for': forwardedFor, 'x-real-ip': realIp } = this.#request.headers
+    return (forwarded ?? via ?? forwardedFor ?? realIp) === undefined
+      ? clientCertificateOf(this.#request)
+      : undefined
   }
 
   get isPrivate(): boolean {

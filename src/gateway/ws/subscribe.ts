@@ -9,6 +9,7 @@ import { invariant } from '../../types/invariant.ts'
 import { admit, rejectCredentialsInUrl, RequestCaller } from '../server/caller.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { endWithResponse } from '../server/http-connection.ts'
+import { withResourceMetadata } from '../server/protected-resource.ts'
 import { parseQuery } from '../server/request.ts'
 import { TEXT_CODEC } from './session/session-json.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
@@ -109,7 +110,10 @@ export class UpgradeHandler {
       const response =
         error instanceof LeaderRedirect
           ? { status: 307, headers: { ...handshake.headers, Location: error.location }, body: '' }
-          : rejection(handshake.describe(error), handshake.headers)
+          : rejection(
+              withResourceMetadata(handshake.describe(error), ports, request.headers.host),
+              handshake.headers,
+            )
       endWithResponse(socket, response, options.lingerMs)
     }
     this.#settle()

@@ -1,0 +1,28 @@
+export type Claims = Readonly<Record<string, unknown>>
+
+/** What a JWT or a client certificate says about its holder. */
+export interface Statement {
+  readonly subject: string
+  /** All of them, because a rule that is added later may ask for any. */
+  readonly claims: Claims
+  readonly issuedAtMs?: number | undefined
+  readonly expiresAtMs: number
+}
+
+export interface CertificateIdentity extends Statement {
+  readonly kind: 'certificate'
+  readonly issuerName: string
+}
+
+export interface JwtIdentity extends Statement {
+  readonly kind: 'jwt'
+  readonly issuerName: string
+  /** How the signature was verified, so that a broker can tell later whether that still counts. */
+  readonly proof: {
+    readonly algorithm: string
+    /** Digests of the issuer's `KeySource` and of the key. */
+    readonly source: string
+    readonly key: string
+    readonly atMs: number
+  }
+}

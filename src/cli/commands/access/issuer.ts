@@ -1,0 +1,143 @@
+import type { Command } from 'commander'
+import { parse, stringify } from 'yaml'
+import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
+import { readNamedFile } from '../../access/credentials.ts'
+import { isRealKey, listKeys } from '../../access/key-api.ts'
+import { behindText, relativeText, warningText } from '../../access/key-text.ts'
+import { CommandError, EXIT, messageOf } from '../../exit-codes.ts'
+import { call, callJson } from '../../http.ts'
+import { outColors, printable, table, type Output } from '../../output.ts'
+
+interface IssuerJson {
+  readonly name: string
+  readonly kind: 'jwt' | 'certificate'
+  readonly issuer?: string
+  readonly audience?: string
+  readonly rules: readonly object[]
+  readonly keyStatus?: { readonly count: number; readonly fetchedAt?: string; readonly problem?: string }
+}
+
+type ChangedIssuerJson = IssuerJson & { readonly brokersBehind: readonly string[] }
+
+/** Responses have these fields besides the settings. */
+const REPORTED = ['name', 'keyStatus', 'brokersBehind']
+const SET_HELP = `
+The file is YAML or JSON. For example:
+  kind: jwt
+  issuer: https://id.example.org/realms/corp
+  audience: synod
+  rules:
+    - { claim: groups, value: platform, grants: [admin] }
+    - { claim: sub, grants: ['read:inbox.{sub}.*'] }
+
+To change an issuer: synod issuer show corp > corp.yaml, edit the file, and set it again.`
+
+export function addCommand(program: Command, output: Output): void {
+  const issuer = program.command('issuer').description('accept JWTs or client certificates')
+  const subcommand = (name: string, description: string) =>
+    withAdminOptions(issuer.command(name).description(description))
+
+  subcommand('set', 'create or replace an issuer')
+    .argument('<name>', 'your name for it')
+    .argument('<file>', 'its settings and rules')
+    .addHelpText('after', SET_HELP)
+    .action((name: string, file: string, options: AdminOptions) => set(name, file, options, output))
+  subcommand('list', 'list the issuers and the state of their keys').action((options: AdminOptions) =>
+    list(options, output),
+  )
+  subcommand('show', 'print an issuer in the form that `set` reads')
+    .argument('<name>')
+    .action((name: string, options: AdminOptions) => show(name, options, output))
+  subcommand('remove', 'stop accepting an issuer’s credentials, and end their connections')
+    .argument('<name>')
+    .action((name: string, options: AdminOptions) => remove(name, options, output))
+}
+
+async function set(name: string, file: string, { url, json }: AdminOptions, output: Output): Promise<void> {
+  const settings = readSettings(file)
+  const isFirst = await hasNoOtherCredentials(undefined, url)
+  const response = await call(url, pathOf(name), { method: 'PUT', json: settings })
+  const issuer = (await response.json()) as ChangedIssuerJson
+  const verb = response.status === 201 ? 'Created' : 'Replaced'
+  const accepted = issuer.kind === 'jwt' ? `the JWTs of ${issuer.issuer}` : 'client certificates'
+  if (json === true) output.line(JSON.stringify(issuer))
+  else output.line(`${verb} the issuer ${outColors.bold(name)}. Brokers accept ${printable(accepted)}.`)
+  if (isFirst) output.note(warningText('From now on, every request needs credentials.'))
+  const behind = behindText(issuer, 'does not apply the change yet')
+  if (behind !== undefined) output.note(behind)
+}
+
+async function list({ url, json }: AdminOptions, output: Output): Promise<void> {
+  const issuers = await listIssuers(url)
+  if (json === true) return output.line(JSON.stringify({ issuers }))
+  if (issuers.length === 0) return output.note('There are no issuers. To add one: synod issuer set NAME FILE')
+  const rows = issuers.map(({ name, kind, issuer = '', audience = '', rules, keyStatus }) => {
+    const fetched = keyStatus?.fetchedAt === undefined ? '' : `, fetched ${relativeText(keyStatus.fetchedAt)}`
+    return [name, kind, issuer, audience, String(rules.length), `${keyStatus?.count ?? ''}${fetched}`].map(
+      printable,
+    )
+  })
+  output.line(table(['name', 'kind', 'issuer', 'audience', 'rules', 'keys'], rows))
+  for (const issuer of issuers) noteProblem(issuer, output)
+}
+
+async function show(name: string, { url, json }: AdminOptions, output: Output): Promise<void> {
+  const issuer = await callJson<IssuerJson>(url, pathOf(name))
+  output.line(json === true ? JSON.stringify(issuer) : stringify(settingsOf(issuer)).trimEnd())
+  noteProblem(issuer, output)
+}
+
+async function remove(name: string, { url, json }: AdminOptions, output: Output): Promise<void> {
+  const wasLast = await hasNoOtherCredentials(name, url)
+  const issuer = await callJson<ChangedIssuerJson>(url, pathOf(name), { method: 'DELETE' })
+  output.line(json === true ? JSON.stringify(issuer) : `Removed the issuer ${outColors.bold(name)}.`)
+  if (wasLast) output.note(warningText('No key and no issuer is left. A cluster on loopback is open again.'))
+  const behind = behindText(issuer, 'still accepts the issuer, so stop it')
+  if (behind !== undefined) output.note(behind)
+}
+
+/** Whether the cluster has no key, and no issuer except this one. */
+async function hasNoOtherCredentials(name: string | undefined, url: string): Promise<boolean> {
+  if ((await listIssuers(url)).some((issuer) => issuer.name !== name)) return false
+  return !(await listKeys(url)).some(isRealKey)
+}
+
+async function listIssuers(url: string): Promise<readonly IssuerJson[]> {
+  return (await callJson<{ items: IssuerJson[] }>(url, 'v1/issuers')).items
+}
+
+function pathOf(name: string): string {
+  return `v1/issuers/${encodeURIComponent(name)}`
+}
+
+function readSettings(file: string): object {
+  const text = readNamedFile(file, file)
+  try {
+    const settings: unknown = parse(text)
+    if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
+      throw new Error('it has no fields')
+    return settingsOf(settings)
+  } catch (error) {
+    const [reason] = messageOf(error).split(':\n')
+    throw new CommandError(EXIT.usage, `${file} does not describe an issuer: ${reason}.`, {
+      hint: 'For an example, see: synod issuer set --help',
+    })
+  }
+}
+
+function settingsOf(issuer: object): object {
+  return Object.fromEntries(Object.entries(issuer).filter(([field]) => !REPORTED.includes(field)))
+}
+
+function noteProblem({ name, keyStatus }: IssuerJson, output: Output): void {
+  if (keyStatus?.problem === undefined) return
+  const consequence =
+    keyStatus.count === 0
+      ? 'It rejects the issuer’s JWTs until it can.'
+      : 'The known keys stay valid for 24 hours after the last fetch.'
+  output.note(
+    warningText(
+      `This broker cannot fetch the keys of ${name}: ${printable(keyStatus.problem)}.\n${consequence}`,
+    ),
+  )
+}

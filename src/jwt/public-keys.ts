@@ -1,0 +1,64 @@
+import { createPublicKey, hash } from 'node:crypto'
+import type { Algorithm, PublicJwk } from '../access/issuers.ts'
+
+export const ISSUER_KEYS_MAX = 50
+/** Smaller keys can be broken, and larger ones make each forged JWT expensive. */
+const RSA_BITS = { min: 2_048, max: 8_192 }
+const MEMBERS = ['kty', 'kid', 'alg', 'crv', 'x', 'y', 'n', 'e']
+const KEY_TYPES: Readonly<Record<Algorithm, string>> = {
+  ES256: 'P-256',
+  EdDSA: 'Ed25519',
+  Ed25519: 'Ed25519',
+  RS256: 'RSA',
+  PS256: 'RSA',
+}
+
+export interface KeySet {
+  readonly keys: readonly PublicJwk[]
+  /** Why each of the other keys cannot verify JWTs. */
+  readonly skipped: readonly string[]
+}
+
+/** Picks the usable keys of a JSON Web Key Set. Providers also publish keys for encryption and for other algorithms. */
+export function readKeySet(jwks: unknown): KeySet | undefined {
+  const listed: unknown = (jwks as { keys?: unknown } | null)?.keys
+  if (!Array.isArray(listed) || listed.length > ISSUER_KEYS_MAX) return undefined
+  const read = listed.map((jwk: unknown) => readKey({ ...(jwk as object) }))
+  return {
+    keys: read.filter((key) => typeof key !== 'string'),
+    skipped: read.flatMap((key, index) => (typeof key === 'string' ? [`key ${index + 1} ${key}`] : [])),
+  }
+}
+
+/** A string says what is wrong with the key. */
+function readKey(jwk: Readonly<Record<string, unknown>>): PublicJwk | string {
+  const { use = 'sig', key_ops: operations = ['verify'] } = jwk
+  if ('d' in jwk || 'k' in jwk) return 'contains a secret'
+  if (use !== 'sig' || !Array.isArray(operations) || !operations.includes('verify'))
+    return 'is not meant for signatures'
+  const members = MEMBERS.filter((name) => jwk[name] !== undefined).map((name) => [name, jwk[name]])
+  if (members.some(([, value]) => typeof value !== 'string')) return 'is malformed'
+  const key = Object.fromEntries(members) as PublicJwk
+  if (!Object.keys(KEY_TYPES).some((algorithm) => suits(key, algorithm as Algorithm)))
+    return 'is not for ES256, EdDSA, RS256 or PS256'
+  try {
+    const details = createPublicKey({ key, format: 'jwk' }).asymmetricKeyDetails
+    const { modulusLength: bits = RSA_BITS.min, publicExponent = 3n } = details ?? {}
+    // With the exponent 1, every message is its own signature.
+    if (publicExponent < 3n) return 'is malformed'
+    return bits >= RSA_BITS.min && bits <= RSA_BITS.max ? key : `has ${bits} bits instead of 2048 to 8192`
+  } catch {
+    return 'is malformed'
+  }
+}
+
+/** The key decides which algorithms it is good for. The JWT's header only chooses among them. */
+export function suits(key: PublicJwk, algorithm: Algorithm): boolean {
+  const type = key['kty'] === 'RSA' ? 'RSA' : key['crv']
+  return KEY_TYPES[algorithm] === type && (key['alg'] ?? algorithm) === algorithm
+}
+
+/** Identifies a key by its value, because an issuer can reuse a `kid`. */
+export function fingerprintOf({ n, e, x, y }: PublicJwk): string {
+  return hash('sha256', JSON.stringify([n, e, x, y]), 'base64url')
+}
