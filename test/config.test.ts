@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { chmodSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { loadConfig, type ConfigInput, type LoadedConfig } from '../src/config.ts'
@@ -239,6 +239,18 @@ describe('the cluster secret', () => {
     assert.deepEqual(load({ env }).config.clusterSecrets, [Buffer.from(SECRET, 'hex')])
     chmodSync(file, 0o644)
     assert.deepEqual(problems({ env }), [`${file} can be read by others: run chmod 600 ${file}.`])
+  })
+
+  test("may be readable by the file's group only if root owns it", (t) => {
+    const file = join(tempDir(t), 'secret')
+    const env = { SYNOD_CLUSTER_SECRET_FILE: file }
+    writeFileSync(file, SECRET)
+    chmodSync(file, 0o640)
+    if (process.getuid?.() === 0) {
+      assert.equal(load({ env }).config.clusterSecrets.length, 1)
+      chownSync(file, 10_001, 10_001)
+    }
+    assert.match(problems({ env })[0] ?? '', /can be read by others/)
   })
 
   test('may be up to three, one on each line', (t) => {

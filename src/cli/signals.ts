@@ -21,7 +21,7 @@ export function ignoreReloadSignals(): void {
  */
 export function stopWithNpx(): void {
   const { npm_lifecycle_event: event, npm_lifecycle_script: script } = process.env
-  if (event !== 'npx' || !/^"?synod"?$/.test(script ?? '')) return
+  if (event !== 'npx' || !/^['"]?synod['"]?$/.test(script ?? '')) return
   // Child processes are not started by npx.
   delete process.env['npm_lifecycle_event']
   const parent = process.ppid

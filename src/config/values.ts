@@ -62,7 +62,9 @@ function readSecretFile(file: string, report: Report): string | undefined {
     report(`The cluster secret ${file} cannot be read: ${(error as Error).message}.`)
     return undefined
   }
-  if ((statSync(file).mode & 0o077) !== 0 && process.platform !== 'win32')
+  const { mode, uid } = statSync(file)
+  // As in PostgreSQL, root may let a group read its file. Kubernetes mounts secrets that way.
+  if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0 && process.platform !== 'win32')
     report(`${file} can be read by others: run chmod 600 ${file}.`)
   return text
 }

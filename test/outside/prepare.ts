@@ -39,9 +39,9 @@ export function chromiumProgram(): string {
   return runScript('chromium.sh')
 }
 
-/** The path of nginx, haproxy, caddy or traefik. */
-export function proxyProgram(name: string): string {
-  return runScript('proxy.sh', name, join(CACHE, name))
+/** The path of a program from Debian or conda-forge. */
+export function installedProgram(name: string): string {
+  return runScript('program.sh', name, join(CACHE, name))
 }
 
 /** Returns the script's output. */

@@ -1,6 +1,6 @@
 #!/bin/sh
 # python.sh REQUIREMENTS FOLDER: creates a Python environment with the pinned packages and verifies their versions.
-# Exits with 69 if there is no suitable Python.
+# Exits with 69 if there is no suitable Python, or if the packages cannot be installed.
 set -eu
 requirements=$1
 folder=$2
@@ -11,7 +11,10 @@ fi
 if ! cmp -s "$requirements" "$folder/installed.txt"; then
   rm -rf "$folder"
   python3 -m venv "$folder"
-  "$folder/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --requirement "$requirements" >&2
+  "$folder/bin/python" -m pip install --quiet --disable-pip-version-check --no-deps --requirement "$requirements" >&2 || {
+    echo 'pip could not install its packages; its messages are above. Check the network and try again.'
+    exit 69
+  }
   "$folder/bin/python" -m pip check >&2
   cp "$requirements" "$folder/installed.txt"
 fi

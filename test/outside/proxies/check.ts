@@ -11,7 +11,7 @@ import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { launchDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { call, produce } from '../../system/api.ts'
-import { proxyProgram, run, type CheckOutcome } from '../prepare.ts'
+import { installedProgram, run, type CheckOutcome } from '../prepare.ts'
 import { documentedProxies, type Proxy } from './proxies.ts'
 
 const ROUNDS = 20
@@ -42,7 +42,7 @@ export async function checkWithProxies(): Promise<CheckOutcome> {
 }
 
 async function checkProxy(proxy: Proxy, brokerPorts: readonly string[], folder: string): Promise<void> {
-  const program = proxyProgram(proxy.program)
+  const program = installedProgram(proxy.program)
   const [port] = await freePorts(1, '127.0.0.1', new Set())
   const configuration = proxy.configuration
     .replaceAll(/:808(\d)\b/g, (_, index) => `:${brokerPorts[Number(index)]}`)

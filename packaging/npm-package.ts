@@ -1,0 +1,30 @@
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { VERSION } from '../src/version.ts'
+import { bundledLibraries, licensesText } from './libraries.ts'
+import { runProgram } from './programs.ts'
+
+/** The fields of the repository's package.json that the package keeps. */
+const FIELDS = ['name', 'version', 'description', 'keywords', 'license', 'type', 'engines', 'bin']
+
+/** Packs the bundle into a tarball in `out`, and returns its path. The other packages are made from this one. */
+export function buildNpmPackage(out: string): string {
+  const folder = join(out, 'npm')
+  const manifest = Object.entries(JSON.parse(readFileSync('package.json', 'utf8')) as object)
+  cpSync('dist/synod', join(folder, 'dist/synod'), { recursive: true, filter: isShipped })
+  for (const name of ['README.md', 'LICENSE']) cpSync(name, join(folder, name))
+  cpSync('packaging/synod.service', join(folder, 'synod.service'))
+  writeFileSync(join(folder, 'LICENSES.txt'), licensesText(bundledLibraries()))
+  writeFileSync(
+    join(folder, 'package.json'),
+    `${JSON.stringify(Object.fromEntries(manifest.filter(([name]) => FIELDS.includes(name))), null, 2)}\n`,
+  )
+  runProgram('npm', ['pack', '--pack-destination', '..'], folder)
+  rmSync(folder, { recursive: true })
+  return join(out, `synod-${VERSION}.tgz`)
+}
+
+/** Source maps would double the size, and a binary that was compiled on this machine would not run on others. */
+function isShipped(path: string): boolean {
+  return !path.endsWith('.map') && !/native\/[^/]+\/build$/.test(path)
+}

@@ -1,0 +1,30 @@
+#!/bin/sh
+# program.sh NAME FOLDER: prints the path of a program, installing it if permitted. Exits with 69 if it is unavailable.
+set -eu
+name=$1 folder=$2
+PATH=$folder/bin:$PATH:/usr/sbin
+conda='' debian=$name
+# Debian lacks these, or its version is too old.
+case $name in
+  caddy) conda=caddy=2.11.2 ;;
+  traefik) conda=traefik=3.7.1 ;;
+  helm) conda=kubernetes-helm=4.2.0 ;;
+  docker-compose) conda=docker-compose=5.5.1 ;;
+  dpkg-deb) debian=dpkg ;;
+  ip) debian=iproute2 ;;
+  systemd-analyze) debian=systemd ;;
+  systemd-nspawn) debian=systemd-container ;;
+esac
+reason='The installation failed; its messages are above. Check the network and try again.'
+if [ -n "$conda" ]; then
+  if ! command -v micromamba >/dev/null; then
+    reason='Install it, or install micromamba so that this script can.'
+  elif [ ! -x "$folder/bin/$name" ]; then
+    micromamba create -q -y -p "$folder" -c conda-forge "$conda" >&2 || true
+  fi
+elif [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null; then
+  reason="Only root can install it; on Debian: apt-get install $debian."
+elif ! command -v "$name" >/dev/null; then
+  { apt-get update -qq && apt-get install -qq -y --no-install-recommends "$debian"; } >&2 || true
+fi
+command -v "$name" || { echo "It needs $name on the PATH. $reason"; exit 69; }
