@@ -20,6 +20,7 @@ export interface Image {
   readonly mounts: readonly Mount[]
   readonly path: string
   readonly entrypoint: readonly string[]
+  readonly command: readonly string[]
 }
 
 export interface Container {
@@ -44,7 +45,7 @@ export function standInImage(t: TestContext): Image {
     statSync(path, { throwIfNoEntry: false }),
   )
   const mounts = system.map((path) => ({ source: path, target: path, isReadOnly: true }))
-  return { root, mounts, path: '/opt/bin:/usr/bin:/bin', entrypoint: ['synod'] }
+  return { root, mounts, path: '/opt/bin:/usr/bin:/bin', entrypoint: ['synod'], command: ['serve'] }
 }
 
 /**
