@@ -49,7 +49,7 @@ export interface LoadedConfig {
 }
 
 /** SYNOD_ variables that are not broker settings. */
-const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_KEY', 'SYNOD_KEY_FILE', 'SYNOD_CA_FILE', 'SYNOD_CI_LTS'])
+const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_KEY', 'SYNOD_KEY_FILE', 'SYNOD_CA_FILE'])
 /** Kubernetes sets these in every pod if a service is named 'synod'. */
 const KUBERNETES_VARIABLE = /^SYNOD_(SERVICE_(HOST|PORT)|PORT)(_|$)/
 

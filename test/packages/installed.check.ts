@@ -48,11 +48,12 @@ check(
       '--boot',
       '--private-network',
       '--register=no',
-      '--keep-unit',
       '--console=pipe',
       '--directory',
       root,
     ]
+    // Without systemd on this machine, nothing could create a unit for the guest.
+    if (!existsSync('/run/systemd/system')) boot.push('--keep-unit')
     const machine = start(t, [installedProgram('systemd-nspawn'), ...boot])
     const shell = (script: string): Promise<string> =>
       outputOf(
