@@ -81,6 +81,6 @@ services:
     logging: { driver: none }
     environment: { <<: *settings, SYNOD_BROKER_ID: 1, SYNOD_PUBLIC_URL: 'https://localhost:8080' }
     volumes: ['secrets:/etc/synod:ro']
-    command: [key, create, ops, --grant, admin, --config, /dev/null]
+    command: [key, create, ops, --grant, admin]
 
 volumes: { ca: {}, secrets: {}, data-1: {}, data-2: {}, data-3: {} }

@@ -29,7 +29,17 @@ const RULES = [
     'Cite a page of this repository, such as docs/protocol.md#prepare.',
   ],
 ]
-const EVERYTHING = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'docs', 'src', 'test', 'bench', 'packaging', 'clients']
+const EVERYTHING = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'CHANGELOG.md',
+  'docs',
+  'src',
+  'test',
+  'bench',
+  'packaging',
+  'clients',
+]
 const NOT_OURS = /^(?:node_modules|generated|dist|target|build|\..*)$/
 
 function filesOf(path) {

@@ -8,7 +8,8 @@ export function runProgram(program: string, args: readonly string[], cwd = '.'):
   const { error, status, stdout, stderr } = spawnSync(program, args, { cwd, encoding: 'utf8' })
   if (error !== undefined)
     throw new PackagingError(`This step needs ${program} on the PATH (${error.message}).`)
-  if (status !== 0) throw new PackagingError(`'${program} ${args.join(' ')}' failed:\n${stderr.trim()}`)
+  if (status !== 0)
+    throw new PackagingError(`'${program} ${args.join(' ')}' failed:\n${(stderr + stdout).trim()}`)
   return stdout.trim()
 }
 

@@ -9,9 +9,9 @@ import { runProgram } from '../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { assertCleanStop, assertClosedAndWorking, fetchCommand, KEY } from './closed-cluster.ts'
+import { assertCleanStop, assertClosedAndWorking, fetchCommand } from './closed-cluster.ts'
 import { Containers, standInImage, USER_ID } from './containers.ts'
-import { outputOf, PATIENCE_MS } from './processes.ts'
+import { PATIENCE_MS } from './processes.ts'
 import { check, pythonTool } from './tools.ts'
 
 /** The parts of the rendered objects that running the pods needs. */
@@ -117,14 +117,10 @@ check(
 
     const notes = readFileSync('packaging/helm/synod/templates/NOTES.txt', 'utf8')
     const firstKey = /-- (synod key create .*) >/.exec(notes)![1]!.split(' ')
-    const output = await outputOf(run('1', firstKey))
-    assert.match(output, new RegExp(`^${KEY.source}\n$`))
     const client = (command: readonly string[]) =>
       run('1', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.crt' })
-    await assertClosedAndWorking(
-      client,
-      ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`],
-      output.trim(),
+    await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
+      run('1', firstKey),
     )
     await assertCleanStop(pods)
   },

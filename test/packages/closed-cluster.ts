@@ -6,30 +6,30 @@ import { assertMemoryOptions, outputOf, PATIENCE_MS, type Started } from './proc
 /** Starts a command in a container that can reach the cluster and trusts its CA. */
 export type RunClient = (command: readonly string[]) => Started
 
-export const KEY = /synod_key_\w+/
-
 /** A command that prints the status and the body of a response. */
 export function fetchCommand(url: string, init: RequestInit = {}): string[] {
   const call = `fetch(${JSON.stringify(url)}, ${JSON.stringify(init)})`
   return ['node', '-e', `${call}.then(async (r) => console.log(r.status, await r.text()))`]
 }
 
-/** The cluster rejects a client without a key. With the key, a record written at one URL can be read at the other. */
+/** The cluster is closed before it has a key. With the first key, a record written at one URL can be read at the other. */
 export async function assertClosedAndWorking(
   run: RunClient,
   [writeUrl, readUrl]: readonly [string, string],
-  key: string,
+  createKey: () => Started | Promise<Started>,
 ): Promise<void> {
   const send = (url: string, path: string, init: RequestInit): Promise<string> =>
     outputOf(run(fetchCommand(`${url}/v1/topics/orders${path}`, init)))
-  const headers = { Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' }
   assert.match(await send(writeUrl, '', { method: 'PUT' }), /^401 /)
+  const output = await outputOf(await createKey())
+  assert.match(output, /^synod_key_\w+\n$/)
+  const headers = { Authorization: `Bearer ${output.trim()}`, 'Content-Type': 'application/json' }
   const topic = await within(PATIENCE_MS, async () => {
     const answer = await send(writeUrl, '', { method: 'PUT', headers, body: '{}' })
     assert.match(answer, /^20[01] /)
     return answer
   })
-  assert.match(topic, /"replicas":\[\d,\d,\d\]/)
+  assert.match(topic, /"replicas":\["\d","\d","\d"\]/)
   assert.match(await send(writeUrl, '/records', { method: 'POST', headers, body: '"hello"' }), /^201 /)
   await within(PATIENCE_MS, async () =>
     assert.match(await send(readUrl, '/partitions/0/records?from=earliest', { headers }), /"value":"hello"/),

@@ -5,7 +5,7 @@ import { runProgram } from '../../packaging/programs.ts'
 import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { assertCleanStop, assertClosedAndWorking, KEY } from './closed-cluster.ts'
+import { assertCleanStop, assertClosedAndWorking } from './closed-cluster.ts'
 import { Containers, USER_ID, type Image } from './containers.ts'
 import { outputOf, PATIENCE_MS, type Started } from './processes.ts'
 
@@ -71,10 +71,13 @@ export async function checkComposeProject(t: TestContext, image: Image): Promise
     await within(PATIENCE_MS, async () => assert.equal(await run(name, probe).ended, 0, container.err()))
   }
 
-  const [key = ''] = KEY.exec(await outputOf(await up('first-key'))) ?? []
+  const brokers = ['broker-1', 'broker-2', 'broker-3']
+  await Promise.all(brokers.map((name) => until(name, 'service_healthy')))
   const client = (command: readonly string[]) =>
     run('first-key', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.pem' })
-  await assertClosedAndWorking(client, ['https://localhost:8080', 'https://broker-3:8080'], key)
+  await assertClosedAndWorking(client, ['https://localhost:8080', 'https://broker-3:8080'], () =>
+    up('first-key'),
+  )
 
   // A later `up` must keep the secret and the CA.
   const secrets = (): Promise<string> => outputOf(client(['cat', '/etc/synod/secret', '/etc/synod/ca.pem']))
@@ -83,5 +86,5 @@ export async function checkComposeProject(t: TestContext, image: Image): Promise
   await until('setup', 'service_completed_successfully')
   assert.equal(await secrets(), before)
 
-  await assertCleanStop(await Promise.all(['broker-1', 'broker-2', 'broker-3'].map(up)))
+  await assertCleanStop(await Promise.all(brokers.map(up)))
 }

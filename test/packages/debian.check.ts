@@ -49,6 +49,13 @@ check('the unpacked .deb runs a broker on its own Node, with its own settings', 
   assertMemoryOptions(broker.pid)
   process.kill(broker.pid, 'SIGTERM')
   await outputOf(broker)
+
+  // The comments in the file lead to valid settings for a cluster.
+  const synod = (...args: string[]): string =>
+    runProgram(join(root, 'usr/bin/synod'), args, join(root, 'etc/synod'))
+  synod('tls', 'init', '10.0.0.1')
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^#(?=\w| {2}\S| {4}\w+File)/gm, ''))
+  assert.match(synod('config', 'print', '--config', file), /internal\.tls\.caFile +\S+ca\.pem/)
 })
 
 check('systemd accepts the unit and rates it as well protected', (t) => {

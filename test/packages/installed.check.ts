@@ -9,7 +9,6 @@ import { runProgram } from '../../packaging/programs.ts'
 import { CACHE, installedProgram } from '../outside/prepare.ts'
 import { within } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { KEY } from './closed-cluster.ts'
 import { checkComposeProject } from './compose-project.ts'
 import { mainPidOf, USER_ID } from './containers.ts'
 import { outputOf, PATIENCE_MS, start } from './processes.ts'
@@ -44,14 +43,7 @@ check(
       compression: 'none',
     })
     cpSync(deb, join(root, 'synod.deb'))
-    const boot = [
-      '--boot',
-      '--private-network',
-      '--register=no',
-      '--console=pipe',
-      '--directory',
-      root,
-    ]
+    const boot = ['--boot', '--private-network', '--register=no', '--console=pipe', '--directory', root]
     // Without systemd on this machine, nothing could create a unit for the guest.
     if (!existsSync('/run/systemd/system')) boot.push('--keep-unit')
     const machine = start(t, [installedProgram('systemd-nspawn'), ...boot])
@@ -81,8 +73,7 @@ check(
       assert.equal(await property('ActiveState'), 'inactive')
       await shell('systemctl enable --now synod')
       await soon('curl --fail localhost:8080/readyz')
-      const [key] =
-        KEY.exec(await shell('synod key create ops --grant admin --config /etc/synod/broker.yaml')) ?? []
+      const key = (await shell('synod key create ops --grant admin --config /etc/synod/broker.yaml')).trim()
       const curl = `curl --fail -H 'Authorization: Bearer ${key}' localhost:8080/v1/topics/orders`
       await shell(`SYNOD_KEY=${key} synod topic create orders && ${curl}/records -d hello`)
       assert.equal(await shell(`curl -o /dev/null -w '%{http_code}' localhost:8080/v1/topics`), '401')
