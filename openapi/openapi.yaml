@@ -3452,6 +3452,28 @@ components:
           description: "The lifetime. Default: one hour."
           format: int64
       additionalProperties: false
+    Ticket:
+      type: object
+      properties:
+        ticket:
+          type: string
+          description: Send it as the query parameter `ticket`.
+        expiresAt:
+          type: string
+          format: date-time
+          description: The ticket must be used before this time.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - ticket
+        - expiresAt
+    TicketSpec:
+      type: object
+      properties:
+        origin:
+          type: string
+          pattern: ^(?:null|[a-z][a-z-]{0,31}:\/\/[a-z0-9_.:[\]-]{1,260})$
+          description: "The origin of the page that will use the ticket. Default: the Origin header of this request. Without either, the ticket works only for requests that have no Origin."
+      additionalProperties: false
     CreatedKey:
       type: object
       properties:
@@ -6252,6 +6274,13 @@ paths:
           in: query
         - schema:
             type: string
+            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          required: false
+          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          name: ticket
+          in: query
+        - schema:
+            type: string
             maxLength: 8192
             description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           required: false
@@ -6428,6 +6457,13 @@ paths:
           name: redirect
           in: query
         - schema:
+            type: string
+            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          required: false
+          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          name: ticket
+          in: query
+        - schema:
             type: integer
             format: int64
             minimum: 1
@@ -6584,7 +6620,15 @@ paths:
       tags:
         - records
       summary: "Open a WebSocket session: many subscriptions and produces on one socket"
-      description: A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`.
+      description: A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.
+      parameters:
+        - schema:
+            type: string
+            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          required: false
+          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          name: ticket
+          in: query
       responses:
         "101":
           description: The connection is upgraded to WebSocket.
@@ -10098,7 +10142,7 @@ paths:
       tags:
         - access
       summary: Create a short-lived token for a browser or an end user
-      description: Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+      description: A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
       requestBody:
         required: false
         content:
@@ -10167,6 +10211,190 @@ paths:
                 $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/tickets:
+    post:
+      operationId: createTicket
+      tags:
+        - access
+      summary: Create a ticket for an EventSource or a WebSocket, which cannot send headers
+      description: A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            example:
+              origin: https://shop.example
+            schema:
+              $ref: "#/components/schemas/TicketSpec"
+      responses:
+        "201":
+          description: The ticket.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Ticket"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/login:
+    post:
+      operationId: login
+      tags:
+        - access
+      summary: Log a browser in, for the broker’s own pages
+      description: Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+      responses:
+        "204":
+          description: Logged in.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Set-Cookie:
+              schema:
+                type: string
+                description: "`__Host-synod`, or `synod` on localhost without TLS."
+              required: false
+              description: "`__Host-synod`, or `synod` on localhost without TLS."
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/logout:
+    post:
+      operationId: logout
+      tags:
+        - access
+      summary: Remove the login cookie from the browser
+      description: Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+      security: []
+      responses:
+        "204":
+          description: Logged out.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Set-Cookie:
+              schema:
+                type: string
+                description: "`__Host-synod`, or `synod` on localhost without TLS."
+              required: false
+              description: "`__Host-synod`, or `synod` on localhost without TLS."
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:

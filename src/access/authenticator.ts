@@ -1,17 +1,31 @@
 import { SynodError } from '../errors.ts'
-import { covers, intersect, type Grant } from './grants.ts'
+import { loginClaims, tokenClaims, type TokenSpec } from './derived-claims.ts'
+import { intersect, type Grant } from './grants.ts'
 import type { Issuer, Jwts } from './issuers.ts'
-import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
 import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
 import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
-import { refusal } from './requirements.ts'
 import { principalOf } from './rules.ts'
-import { SECRET_TOKEN_MS_MAX, signToken, TOKEN_LENGTH_MAX, TOKEN_PREFIX, verifyToken } from './tokens.ts'
+import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
+import {
+  LOGIN_LENGTH_MAX,
+  SECRET_TOKEN_MS_MAX,
+  signToken,
+  TOKEN_LENGTH_MAX,
+  TOKEN_PREFIX,
+  verifyToken,
+  type SignedToken,
+  type TokenClaims,
+} from './tokens.ts'
 
 /** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
 export interface Caller {
   /** The Authorization header. */
   readonly authorization: string | undefined
+  /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
+  readonly ticket?:
+    { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean } | undefined
+  /** The login cookie, if it counts for this request. */
+  readonly login?: string | undefined
   /** A proxy says that it relays the request for another machine. */
   readonly isRelayed: boolean
   /** The connection is encrypted, or comes from the broker's own machine. */
@@ -41,12 +55,6 @@ export interface AuthenticatorOptions {
   readonly jwts: Jwts
 }
 
-export interface TokenSpec {
-  readonly grants: readonly Grant[] | undefined
-  readonly subject: string | undefined
-  readonly expiresInMs: number
-}
-
 const BEARER = /^bearer +/i
 /** The header of a JWT begins with `{`. */
 const JWT_START = /^e[w-z]/
@@ -72,7 +80,7 @@ export class Authenticator {
   /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
   identify(caller: Caller): Principal | Promise<Principal> {
     const { authorization } = caller
-    if (authorization === undefined) return this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
+    if (authorization === undefined) return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
     const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
     if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
     if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
@@ -111,31 +119,10 @@ export class Authenticator {
     }
   }
 
-  /** Signs a token on behalf of a key. Errors: 'forbidden', 'invalid-config', 'invalid-field'. */
-  createToken(
-    principal: Principal,
-    spec: TokenSpec,
-  ): { readonly token: string; readonly expiresAtMs: number } {
-    const { identity } = principal
-    // A token that could create its successor would never expire.
-    if (identity.kind !== 'key')
-      throw new SynodError('forbidden', 'Only a key can create tokens.', {
-        hint: 'Send a key in the Authorization header. `synod key create` creates one.',
-      })
-    const missing = spec.grants?.filter((grant) => !covers(principal.grants, grant)) ?? []
-    if (missing.length > 0) throw refusal(principal, missing)
-    const [secret] = this.#options.clusterSecrets()
-    if (secret === undefined)
-      throw new SynodError('invalid-config', 'This broker has no cluster secret to sign tokens with.', {
-        hint: 'Set clusterSecretFile on all brokers.',
-      })
-    const { grants, subject, expiresInMs } = spec
-    const expiresAtMs = Math.min(
-      Math.floor(this.#options.wallMs()) + expiresInMs,
-      principal.expiresAtMs ?? Infinity,
-    )
-    const token = signToken(secret, { kind: 'token', keyId: identity.keyId, subject, grants, expiresAtMs })
-    if (token.length <= TOKEN_LENGTH_MAX) return { token, expiresAtMs }
+  /** Errors: 'forbidden', 'invalid-config', 'invalid-field'. */
+  createToken(principal: Principal, spec: TokenSpec): SignedToken {
+    const signed = this.#sign(tokenClaims(principal, spec, this.#options.wallMs()))
+    if (signed.token.length <= TOKEN_LENGTH_MAX) return signed
     throw new SynodError(
       'invalid-field',
       `These grants make a token longer than ${TOKEN_LENGTH_MAX} bytes.`,
@@ -143,6 +130,33 @@ export class Authenticator {
         hint: 'Use fewer grants, for example one with a prefix: read:orders-*.',
       },
     )
+  }
+
+  /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
+  createLogin(principal: Principal): SignedToken {
+    const signed = this.#sign(loginClaims(principal, this.#options.credentials().issuers(), this.#options.wallMs()))
+    if (signed.token.length <= LOGIN_LENGTH_MAX) return signed
+    throw new SynodError('invalid-config', 'These credentials have too many grants or claims to fit into a cookie.', {
+      hint: 'Log in with a key, or use fewer grants, for example one with a prefix: read:orders-*.',
+    })
+  }
+
+  #sign(claims: TokenClaims): SignedToken {
+    const [secret] = this.#options.clusterSecrets()
+    if (secret !== undefined) return { token: signToken(secret, claims), expiresAtMs: claims.expiresAtMs }
+    throw new SynodError('invalid-config', 'This broker has no cluster secret to sign tokens with.', {
+      hint: 'Set clusterSecretFile on all brokers.',
+    })
+  }
+
+  /** All clusters on localhost share their cookies, so an open one ignores them. */
+  #ofLogin({ login }: Caller): Principal | undefined {
+    if (login === undefined || this.#options.credentials().isEmpty) return undefined
+    const claims = verifyToken(this.#options.clusterSecrets(), login)
+    if (claims !== undefined && 'isLogin' in claims) return this.resolve(claims)
+    throw new SynodError('unauthenticated', 'The login is corrupt, or belongs to another cluster.', {
+      hint: 'Log in again.',
+    })
   }
 
   #anonymous(isRemote: boolean): Principal {

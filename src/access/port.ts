@@ -1,8 +1,10 @@
 import type { BrokerId } from '../types/ids.ts'
-import type { Caller, TokenSpec } from './authenticator.ts'
+import type { Caller } from './authenticator.ts'
+import type { TokenSpec } from './derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from './issuers.ts'
 import type { Key, KeyChange, KeySpec } from './keys.ts'
 import type { Author, Identity, Principal } from './principal.ts'
+import type { SignedToken } from './tokens.ts'
 
 /** The result of a change of credentials. It holds at every broker except those in `brokersBehind`. */
 export interface Propagated<Value> {
@@ -26,7 +28,11 @@ export interface Access {
   /** Calls `listener` whenever `resolve` may return something new, except for expiry. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
   /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
-  createToken(principal: Principal, spec: TokenSpec): { readonly token: string; readonly expiresAtMs: number }
+  createToken(principal: Principal, spec: TokenSpec): SignedToken
+  /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
+  createLogin(principal: Principal): SignedToken
+  /** `origin` is the page that may use the ticket. `identify` redeems it. */
+  createTicket(principal: Principal, origin: string | undefined): string
 
   /** The anonymous entry, then the keys sorted by id. */
   keys(): readonly Key[]

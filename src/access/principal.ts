@@ -33,6 +33,8 @@ export type Identity =
       /** Narrows the grants of the key. */
       readonly grants?: readonly Grant[] | undefined
       readonly expiresAtMs: number
+      /** The token is the content of a login cookie. */
+      readonly isLogin?: true | undefined
     }
   | { readonly kind: 'cluster-secret'; readonly expiresAtMs: number }
   | JwtIdentity

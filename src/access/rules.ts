@@ -1,5 +1,5 @@
 import { SynodError } from '../errors.ts'
-import { covers, GRANT, type Grant } from './grants.ts'
+import { covers, GRANT, intersect, type Grant } from './grants.ts'
 import type { Issuer, Rule } from './issuers.ts'
 import type { CertificateIdentity, Claims, JwtIdentity } from './statement.ts'
 import type { Limits, Principal } from './principal.ts'
@@ -37,16 +37,31 @@ export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer:
       limits[name] = Math.max(limits[name] ?? 0, limit)
   }
   const name = kind === 'jwt' ? `${issuer.name}/${subject}` : subject
+  const narrowed = identity.kind === 'jwt' ? identity.grants : undefined
   const decidedBy = { name: issuer.name, version: issuer.version }
   return {
     id: `${kind}:${name}`,
     name,
     identity,
-    grants: [...grants],
+    grants: narrowed === undefined ? [...grants] : intersect(narrowed, [...grants]),
     limits,
     expiresAtMs,
     issuer: decidedBy,
   }
+}
+
+/** The audience, and the claims that give grants today. A JWT can list hundreds of groups, and a cookie has 4 KiB. */
+export function neededClaims(claims: Claims, rules: readonly Rule[]): Claims {
+  const needed = Object.entries(claims).flatMap(([name, value]): [string, unknown][] => {
+    const readers = rules.filter(({ claim }) => pathOf(claim)[0] === name)
+    const matches = (part: unknown) => readers.some((rule) => matchingValues(rule, { [name]: part }).length > 0)
+    if (name === 'aud') return [[name, value]]
+    if (!matches(value)) return []
+    // Dropping items would move the others to the index that a pointer asks for.
+    const isList = Array.isArray(value) && readers.every(({ claim }) => pathOf(claim).length === 1)
+    return [[name, isList ? value.filter((item) => matches([item])) : value]]
+  })
+  return Object.fromEntries(needed)
 }
 
 function rejectRevoked(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): void {
@@ -87,13 +102,17 @@ function isScalar(value: unknown): boolean {
 
 /** Follows a JSON pointer (RFC 6901). Inherited members such as `constructor` are no claims. */
 function claimAt(claims: Claims, claim: string): unknown {
-  const unescape = (step: string) => step.replaceAll('~1', '/').replaceAll('~0', '~')
   let found: unknown = claims
-  for (const step of claim.startsWith('/') ? claim.slice(1).split('/').map(unescape) : [claim]) {
+  for (const step of pathOf(claim)) {
     if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step)) return undefined
     found = (found as Claims)[step]
   }
   return found
+}
+
+function pathOf(claim: string): string[] {
+  const unescape = (step: string) => step.replaceAll('~1', '/').replaceAll('~0', '~')
+  return claim.startsWith('/') ? claim.slice(1).split('/').map(unescape) : [claim]
 }
 
 function filledIn(grants: readonly Grant[] = [], subject: string): readonly Grant[] {

@@ -1,3 +1,5 @@
+import type { Grant } from './grants.ts'
+
 export type Claims = Readonly<Record<string, unknown>>
 
 /** What a JWT or a client certificate says about its holder. */
@@ -25,4 +27,7 @@ export interface JwtIdentity extends Statement {
     readonly key: string
     readonly atMs: number
   }
+  /** Only in tokens that the cluster has signed for a login. `grants` narrows those of the rules. */
+  readonly isLogin?: true | undefined
+  readonly grants?: readonly Grant[] | undefined
 }

@@ -4,12 +4,21 @@ import type { Identity } from './principal.ts'
 export const TOKEN_PREFIX = 'synod_token_'
 export const TOKEN_TEXT = /synod_token_[\w-]+\.[\w-]{43}/
 export const TOKEN_LIFETIME_MS = { default: 3_600_000, max: 24 * 3_600_000 }
+/** How long a login lasts at most, and a token that it creates. Unlike the cookie, scripts can read that token. */
+export const LOGIN_MS = { max: 12 * 3_600_000, token: 600_000 }
+/** Browsers drop a cookie of more than 4,096 bytes, including its name. */
+export const LOGIN_LENGTH_MAX = 4_000
 /** A token travels in a header, and all headers of a request may have 16 KiB. */
 export const TOKEN_LENGTH_MAX = 8 * 1024
 /** Brokers reject a token of the cluster secret that lasts longer. Commands use half, to allow for clock differences. */
 export const SECRET_TOKEN_MS_MAX = 60_000
 
-export type TokenClaims = Extract<Identity, { kind: 'token' | 'cluster-secret' }>
+export type TokenClaims = Extract<Identity, { kind: 'token' | 'jwt' | 'cluster-secret' }>
+
+export interface SignedToken {
+  readonly token: string
+  readonly expiresAtMs: number
+}
 
 /** A token is `synod_token_<claims>.<HMAC-SHA256>` in base64url. It is stored nowhere, so creating one needs no write. */
 export function signToken(clusterSecret: Buffer, claims: TokenClaims): string {

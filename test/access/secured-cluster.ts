@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { KEY_TEXT } from '../../src/access/keys.ts'
+import { TICKET_TEXT } from '../../src/access/tickets.ts'
 import { TOKEN_TEXT } from '../../src/access/tokens.ts'
 import { checkAgainstDocument } from '../gateway/support/document-check.ts'
 import { startDev, type DevCluster, type DevOptions } from '../support/dev-cluster.ts'
@@ -72,7 +73,7 @@ export async function startSecured(t: TestContext, options: DevOptions = {}): Pr
 function assertNoSecretsLogged(folder: string): void {
   for (const name of readdirSync(folder).filter((each) => each.endsWith('.log'))) {
     const log = readFileSync(join(folder, name), 'utf8')
-    for (const secret of [KEY_TEXT, TOKEN_TEXT])
+    for (const secret of [KEY_TEXT, TOKEN_TEXT, TICKET_TEXT])
       assert.doesNotMatch(log, secret, `${name} contains a secret.`)
   }
 }

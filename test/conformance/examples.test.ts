@@ -61,6 +61,7 @@ const LAST = ['deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'de
 const WITH_KEY = [
   'createKey',
   'createToken',
+  'login',
   'listKeys',
   'getKey',
   'alterKey',
@@ -118,7 +119,9 @@ test('the documented example of every operation works', async (t) => {
     if (key !== undefined)
       Object.assign(
         init.headers,
-        bearer(operationId === 'createToken' ? key.key : clusterSecretToken(devSecret(folder))),
+        bearer(
+          ['createToken', 'login'].includes(operationId) ? key.key : clusterSecretToken(devSecret(folder)),
+        ),
       )
     if (operationId === 'subscribeTopic' || operationId === 'openSession') {
       await opens(`${url.replace('http', 'ws')}${address}`, init.headers)

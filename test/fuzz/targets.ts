@@ -1,3 +1,4 @@
+import { browserCredentialsTarget } from './browser-credentials-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import type { FuzzTarget } from './target.ts'
@@ -20,4 +21,5 @@ export const TARGETS: readonly FuzzTarget[] = [
   webSocketTarget,
   sessionTarget,
   groupTarget,
+  browserCredentialsTarget,
 ]

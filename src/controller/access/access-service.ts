@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { Authenticator, type Caller, type TokenSpec } from '../../access/authenticator.ts'
+import { Authenticator, type Caller } from '../../access/authenticator.ts'
+import type { TokenSpec } from '../../access/derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
 import type { Access, Propagated } from '../../access/port.ts'
@@ -18,6 +19,7 @@ import { isLoopbackUrl } from '../../types/loopback.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../metadata/metadata-group.ts'
 import type { AccessRequest } from '../requests.ts'
+import { TicketService } from './ticket-service.ts'
 
 /** How long a change waits for each broker to apply it. */
 const PROPAGATE_MS = 3_000
@@ -45,6 +47,7 @@ export class AccessService implements Access {
   readonly #options: AccessOptions
   readonly #authenticator: Authenticator
   readonly #jwts: JwtVerifier
+  readonly #tickets: TicketService
   readonly #applied: Call<number, undefined>
   readonly #listeners = new Set<() => void>()
   readonly #catchingUp = new Waiters<0>()
@@ -59,6 +62,7 @@ export class AccessService implements Access {
     this.#options = options
     const { group, calls, clock } = options
     this.#catchUpUntilMs = clock.nowMs() + CATCH_UP_MS
+    this.#tickets = new TicketService(options)
     this.#hadMetadata = group.metadata.clusterId !== ''
     this.#jwts = new JwtVerifier({
       ...options,
@@ -133,7 +137,9 @@ export class AccessService implements Access {
     const { group, calls } = this.#options
     const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
     if (membership === 'removed' && !group.metadata.access.isEmpty) throw starting()
-    return this.#authenticator.identify(caller)
+    const ticket = caller.authorization === undefined ? caller.ticket : undefined
+    if (ticket === undefined) return this.#authenticator.identify(caller)
+    return this.#tickets.redeem(ticket).then((identity) => this.#authenticator.resolve(identity))
   }
 
   /** Whether the stored keys include every change that this broker has ever confirmed. */
@@ -151,6 +157,14 @@ export class AccessService implements Access {
 
   createToken(principal: Principal, spec: TokenSpec): ReturnType<Access['createToken']> {
     return this.#authenticator.createToken(principal, spec)
+  }
+
+  createLogin(principal: Principal): ReturnType<Access['createLogin']> {
+    return this.#authenticator.createLogin(principal)
+  }
+
+  createTicket(principal: Principal, origin: string | undefined): string {
+    return this.#tickets.create(principal, origin)
   }
 
   keys(): readonly Key[] {

@@ -70,7 +70,7 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
       access: 'credentials',
       summary: 'Create a short-lived token for a browser or an end user',
       description:
-        'Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking ' +
+        'A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking ' +
         'the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap.',
       request: {
         body: {

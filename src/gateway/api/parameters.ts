@@ -73,6 +73,13 @@ export const redirect = booleanParameter(
   'false',
 )
 
+export const ticket = z
+  .string()
+  .optional()
+  .describe(
+    'From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.',
+  )
+
 export const from = z
   .string()
   .max(8_200)

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { z } from '@hono/zod-openapi'
 
+import { BROWSER_ENDPOINTS } from '../access/browser-endpoints.ts'
 import { CALLER_ENDPOINTS } from '../access/caller-endpoints.ts'
 import { ISSUER_ENDPOINTS } from '../access/issuer-endpoints.ts'
 import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
@@ -41,6 +42,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...CLUSTER_ENDPOINTS,
   ...OPERATION_ENDPOINTS,
   ...CALLER_ENDPOINTS,
+  ...BROWSER_ENDPOINTS,
   ...KEY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
   honoEndpoint({

@@ -12,6 +12,7 @@ import {
   readAfter,
   recordParams,
   redirect,
+  ticket,
   topicParams,
 } from '../api/parameters.ts'
 import {
@@ -224,6 +225,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
           partition,
           consistency,
           redirect,
+          ticket,
           lastEventId: z
             .string()
             .max(8_192)

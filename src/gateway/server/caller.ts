@@ -9,6 +9,7 @@ import { SynodError } from '../../errors.ts'
 import { isLoopback } from '../../types/loopback.ts'
 import type { Ports } from '../ports.ts'
 import type { Problem } from '../problem.ts'
+import { loginOf, ticketOf } from './browser-credentials.ts'
 import { clientCertificateOf } from './client-certificate.ts'
 
 /**
@@ -35,6 +36,14 @@ export class RequestCaller implements Caller {
 
   get authorization(): string | undefined {
     return this.#request.headers.authorization
+  }
+
+  get ticket(): Caller['ticket'] {
+    return ticketOf(this.#request)
+  }
+
+  get login(): string | undefined {
+    return loginOf(this.#request)
   }
 
   get isRelayed(): boolean {
@@ -121,7 +130,7 @@ function identifyIfPossible(ports: Ports, caller: Caller): Principal {
 export function rejectCredentialsInUrl({ url = '' }: IncomingMessage): void {
   if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
   throw new SynodError('invalid-parameter', 'The URL contains a key or a token.', {
-    hint: 'Send it as `Authorization: Bearer …`. Proxies log URLs, so consider revoking this one.',
+    hint: 'Send it as `Authorization: Bearer …`, or exchange it for a ticket. Proxies log URLs, so consider revoking this one.',
   })
 }
 

@@ -18,6 +18,7 @@ const EXPOSED = [
   'Synod-Why',
   'ETag',
   'Retry-After',
+  'WWW-Authenticate',
   'Idempotency-Replayed',
   'Producer-Expected-Seq',
   'Record-Offset',
@@ -63,8 +64,11 @@ export class OriginGuard {
   }
 
   /** Errors: 'origin-not-allowed'. */
-  checkOrigin({ headers, url = '' }: IncomingMessage): void {
-    if (headers.origin === undefined || isOriginAllowed(headers.origin, headers.host, this.#rules())) return
+  checkOrigin({ headers, socket, url = '' }: IncomingMessage): void {
+    if (headers.origin === undefined) return
+    // Anyone on the network can forge a plain HTTP page of this host, so an HTTPS broker does not take it for its own.
+    const ownHost = 'encrypted' in socket && headers.origin.startsWith('http:') ? undefined : headers.host
+    if (isOriginAllowed(headers.origin, ownHost, this.#rules())) return
     if (this.#allowsAnyOrigin(url)) return
     const origin = headers.origin.slice(0, 200)
     const hint =
@@ -153,8 +157,8 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   const name = url.hostname.replace(/^\[|\]$/g, '')
   if (rules.allowed.includes('loopback') && isLocalhost(name)) return true
   if (host === undefined || url.host !== withoutDefaultPort(host, url.protocol)) return false
-  const publicHost = hostOf(rules.publicUrl)
-  return isLocalhost(name) || isIP(name) !== 0 || url.hostname === publicHost
+  const isDowngraded = url.protocol === 'http:' && rules.publicUrl?.startsWith('https:') === true
+  return isLocalhost(name) || isIP(name) !== 0 || (url.hostname === hostOf(rules.publicUrl) && !isDowngraded)
 }
 
 /** Reserved top-level domains, which an attacker cannot register. */

@@ -158,6 +158,8 @@ export function leaderAddress(
   { path, search }: Pick<RequestContext, 'path' | 'search'>,
 ): string | undefined {
   if (choice(query, 'redirect', ['true', 'false']) !== 'true') return undefined
+  // The ticket is used up, so the other broker would reject the request.
+  if (query.get('ticket') !== undefined) return undefined
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
   const [leader] = leaders
   if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined

@@ -10,6 +10,7 @@ import {
   partition,
   readAfter,
   redirect,
+  ticket,
   topicParams,
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, problems, READ_CODES, redirectResponse } from '../api/responses.ts'
@@ -37,6 +38,7 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
           partition,
           consistency,
           redirect,
+          ticket,
           batch: integerParameter('Send arrays of up to this many records per frame.', {
             min: 1,
             max: 1_000,
@@ -90,7 +92,8 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Open a WebSocket session: many subscriptions and produces on one socket',
       description:
         'A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` ' +
-        '(the default) or `synod.v1.bin`.',
+        '(the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.',
+      request: { query: z.object({ ticket }) },
       responses: {
         101: { description: 'The connection is upgraded to WebSocket.' },
         ...problems('upgrade-required', 'origin-not-allowed', 'overloaded', 'draining'),

@@ -154,7 +154,7 @@ export class UpgradeHandler {
     rejectCredentialsInUrl(request)
     const need = isSession ? undefined : needOfSubscription(request)
     const principal = await admit(gateway.ports, request, need?.requirement ?? 'anyone', need?.target ?? {})
-    if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])
+    if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), ['ticket'])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
     const { options, longRequests } = gateway

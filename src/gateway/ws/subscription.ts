@@ -23,7 +23,16 @@ import type { SimpleSessionOptions } from './simple-session.ts'
 const PATH = /^\/v1\/topics\/([^/]+)\/subscribe$/
 const ONLY_WITH_GROUP = ['mode', 'member']
 const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect']
-const PARAMETERS = ['from', 'batch', 'maxBytes', 'values', ...ONLY_WITHOUT_GROUP, 'group', ...ONLY_WITH_GROUP]
+const PARAMETERS = [
+  'from',
+  'batch',
+  'maxBytes',
+  'values',
+  'ticket',
+  ...ONLY_WITHOUT_GROUP,
+  'group',
+  ...ONLY_WITH_GROUP,
+]
 const CHUNK_BYTES_MAX = 256 * 1024
 const ARRAY_RECORDS_MAX = 1_000
 

@@ -29,6 +29,7 @@ test('the broker’s own origin is an IP address, localhost or the public URL', 
   assert.ok(!isOriginAllowed('http://localhost:8080', undefined, none))
   const named = { allowed: [], publicUrl: 'https://synod.example/' }
   assert.ok(isOriginAllowed('https://synod.example', 'synod.example', named))
+  assert.ok(!isOriginAllowed('http://synod.example', 'synod.example', named))
   assert.ok(!isOriginAllowed('https://other.example', 'other.example', named))
 })
 

@@ -13,6 +13,7 @@ import { launchChromium } from './chromium.ts'
 import { tryInConsole } from './console.ts'
 import { lookAtDocs } from './docs.ts'
 import { servePage } from './page-server.ts'
+import { tryAccessFromPages } from './page-access.ts'
 import { openEvents } from './page-events.ts'
 import { shareAmongPages } from './page-group.ts'
 import { speakFromPage } from './page-calls.ts'
@@ -40,6 +41,7 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
     await look('a consumer group', (cluster) => shareAmongPages(browser, server.url, cluster.urls))
     await look('the console', (cluster) => tryInConsole(browser, cluster.urls[0]!))
     await look('/docs', (cluster) => lookAtDocs(browser, cluster.urls[0]!))
+    sentences.push(`docs/browsers.md: ${await tryAccessFromPages(browser)}`)
     sentences.push(`README page: ${await tryReadmePage(browser)}`)
     sentences.push(`TypeScript client: ${await runClient()}`)
   } finally {
