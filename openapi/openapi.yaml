@@ -10281,7 +10281,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10340,7 +10340,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:
@@ -10394,7 +10394,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
             application/problem+json:
               schema:

@@ -80,7 +80,8 @@ export class Authenticator {
   /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
   identify(caller: Caller): Principal | Promise<Principal> {
     const { authorization } = caller
-    if (authorization === undefined) return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
+    if (authorization === undefined)
+      return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
     const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
     if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
     if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
@@ -134,11 +135,17 @@ export class Authenticator {
 
   /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
   createLogin(principal: Principal): SignedToken {
-    const signed = this.#sign(loginClaims(principal, this.#options.credentials().issuers(), this.#options.wallMs()))
+    const signed = this.#sign(
+      loginClaims(principal, this.#options.credentials().issuers(), this.#options.wallMs()),
+    )
     if (signed.token.length <= LOGIN_LENGTH_MAX) return signed
-    throw new SynodError('invalid-config', 'These credentials have too many grants or claims to fit into a cookie.', {
-      hint: 'Log in with a key, or use fewer grants, for example one with a prefix: read:orders-*.',
-    })
+    throw new SynodError(
+      'invalid-config',
+      'These credentials have too many grants or claims to fit into a cookie.',
+      {
+        hint: 'Log in with a key, or use fewer grants, for example one with a prefix: read:orders-*.',
+      },
+    )
   }
 
   #sign(claims: TokenClaims): SignedToken {

@@ -54,7 +54,8 @@ export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer:
 export function neededClaims(claims: Claims, rules: readonly Rule[]): Claims {
   const needed = Object.entries(claims).flatMap(([name, value]): [string, unknown][] => {
     const readers = rules.filter(({ claim }) => pathOf(claim)[0] === name)
-    const matches = (part: unknown) => readers.some((rule) => matchingValues(rule, { [name]: part }).length > 0)
+    const matches = (part: unknown) =>
+      readers.some((rule) => matchingValues(rule, { [name]: part }).length > 0)
     if (name === 'aud') return [[name, value]]
     if (!matches(value)) return []
     // Dropping items would move the others to the index that a pointer asks for.

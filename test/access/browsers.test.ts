@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import { test } from 'node:test'
 import { upTo } from '../support/lists.ts'
+import { TestIssuer } from './issuers/test-issuer.ts'
 import { openHttp, openSocket, receives } from './open-connections.ts'
 import { bearer, startSecured } from './secured-cluster.ts'
 
@@ -137,4 +138,38 @@ test('tickets and logins', async (t) => {
     await as(admin.key, `DELETE /v1/keys/${id}`)
     assert.equal((await as(undefined, 'GET /v1/whoami', { headers })).status, 401)
   })
+
+  await t.test(
+    'a JWT with many groups works as a login, a ticket and an auth frame, until it is blocked',
+    async (each) => {
+      const corp = await TestIssuer.start(each)
+      const rules = [
+        { claim: 'groups', value: 'staff', grants: ['read:news'] },
+        { claim: '/realm/roles', value: 'writer', grants: ['produce:news'] },
+      ]
+      const put = (more = {}) =>
+        as(admin.key, 'PUT /v1/issuers/corp', { body: corp.spec({ rules, ...more }) })
+      await put()
+      const groups = [...upTo(120).map(() => crypto.randomUUID()), 'staff']
+      const jwt = corp.jwt({ groups, realm: { roles: ['writer'] } })
+      const { header, headers } = await logIn(jwt)
+      assert.ok(jwt.length > 6_000 && header.length < 1_000, `${jwt.length} and ${header.length} bytes`)
+      const grantsOf = async (credential?: string) =>
+        (await as(credential, 'GET /v1/whoami', credential === undefined ? { headers } : { broker: '2' }))
+          .body['grants']
+      assert.deepEqual(await grantsOf(), ['read:news', 'produce:news'])
+      const { body } = await as(undefined, 'POST /v1/tokens', { headers, body: { grants: ['read:news'] } })
+      const token = String(body['token'])
+      assert.deepEqual(await grantsOf(token), ['read:news'])
+      const open = [
+        await openSocket(each, `${sister}/v1/ws`, {}, { type: 'auth', id: 'a', token: jwt }),
+        await openSocket(each, `${urls[2]}/v1/ws?ticket=${await ticketOf({}, jwt)}`, {}),
+        await openSocket(each, `${sister}/v1/ws`, bearer(token)),
+        await openSocket(each, `${own}/v1/ws`, headers),
+      ]
+      await Promise.all(open.map((connection) => receives(connection, 'welcome')))
+      await put({ blocked: ['ada'] })
+      for (const { ended } of open) assert.equal(await ended, 4501)
+    },
+  )
 })
