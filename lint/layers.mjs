@@ -5,6 +5,8 @@ const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((nam
 const GATEWAY_BASE = [
   ...BASE,
   'access',
+  'audit/events.ts',
+  'limits',
   'observability',
   'listener',
   'gateway/ports.ts',
@@ -39,6 +41,8 @@ export const LAYERS = {
 
   access: BASE,
   jwt: [...BASE, 'access', 'observability'],
+  limits: [...BASE, 'access'],
+  audit: [...BASE, 'observability'],
 
   paxos: ['types'],
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
@@ -74,7 +78,7 @@ export const LAYERS = {
   ],
   'consumer-groups': [...BASE, 'access', 'observability', 'partition', 'controller'],
 
-  'gateway/ports.ts': [...BASE, 'access'],
+  'gateway/ports.ts': [...BASE, 'access', 'audit/events.ts'],
   'gateway/options.ts': ['listener', 'observability'],
   'gateway/problem.ts': BASE,
   'gateway/server': GATEWAY_BASE,
@@ -83,7 +87,7 @@ export const LAYERS = {
   'gateway/api': GATEWAY_RECORDS,
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
-  gateway: [...BASE, 'access', 'listener', 'observability'],
+  gateway: [...BASE, 'access', 'limits', 'listener', 'observability'],
 
   cli: ['types', 'access', 'listener/certificates.ts', 'partitioner.ts', 'version.ts'],
   'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],

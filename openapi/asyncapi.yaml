@@ -858,6 +858,7 @@ components:
         - not-enough-in-sync
         - overloaded
         - issuer-unavailable
+        - rate-limited
         - draining
         - internal
         - outcome-unknown
@@ -869,6 +870,7 @@ components:
         - member-fenced
         - too-many-groups
         - too-many-members
+        - too-many-partitions
         - invalid-delivery
       description: The machine-readable error code.
     ErrorFrame:

@@ -1125,6 +1125,7 @@ components:
         - not-enough-in-sync
         - overloaded
         - issuer-unavailable
+        - rate-limited
         - draining
         - internal
         - outcome-unknown
@@ -1136,6 +1137,7 @@ components:
         - member-fenced
         - too-many-groups
         - too-many-members
+        - too-many-partitions
         - invalid-delivery
       description: The machine-readable error code.
     PongFrame:
@@ -3369,6 +3371,8 @@ components:
             - read:orders-*
         limits:
           $ref: "#/components/schemas/Limits"
+        remaining:
+          $ref: "#/components/schemas/Remaining"
         expiresAt:
           type: string
           format: date-time
@@ -3380,6 +3384,7 @@ components:
         - isOpen
         - grants
         - limits
+        - remaining
     Limits:
       type: object
       properties:
@@ -3411,10 +3416,44 @@ components:
           type: integer
           minimum: 1
           maximum: 9007199254740991
-          description: Partitions of all topics that the principal has created.
+          description: Partitions that the principal has created, in all existing topics.
           format: int64
       additionalProperties: false
       description: An omitted limit means unlimited.
+    Remaining:
+      type: object
+      properties:
+        requests:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Requests that the caller can send at once.
+          format: int64
+        produceBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Bytes that it can produce at once.
+          format: int64
+        readBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Bytes that it can read at once.
+          format: int64
+        streams:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further streams that it can open.
+          format: int64
+        partitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Further partitions that it can create.
+          format: int64
+      description: What is left of each limit, at the responding broker.
     Token:
       type: object
       properties:
@@ -3601,6 +3640,49 @@ components:
         - name
         - grants
         - limits
+    KeyDetails:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          example: KijqdREQEUr1
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        createdAt:
+          type: string
+          format: date-time
+          description: When the key was created.
+          example: 2026-01-31T12:00:00.000Z
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the key expires.
+          example: 2026-01-31T12:00:00.000Z
+        lastUsedAt:
+          type: string
+          format: date-time
+          description: When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - id
+        - name
+        - grants
+        - limits
     ChangedKey:
       type: object
       properties:
@@ -3714,7 +3796,7 @@ components:
             - "null"
           minimum: 1
           maximum: 9007199254740991
-          description: Partitions of all topics that the principal has created.
+          description: Partitions that the principal has created, in all existing topics.
           format: int64
       additionalProperties: false
       description: Omitted limits are unchanged. `null` removes a limit.
@@ -4094,6 +4176,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -4197,7 +4285,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`topic-config-differs`, `upgrade-unfinished`"
+          description: "`topic-config-differs`, `too-many-partitions`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -4216,6 +4304,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`invalid-config`, `not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -4321,6 +4415,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -4417,7 +4517,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`upgrade-unfinished`"
+          description: "`too-many-partitions`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -4448,6 +4548,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`invalid-config`, `not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -4542,6 +4648,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "412":
           description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -4803,7 +4915,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
+          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -4834,6 +4946,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`idempotency-key-reused`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -5030,6 +5148,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "416":
           description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -5256,7 +5380,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
+          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -5287,6 +5411,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`idempotency-key-reused`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -5483,7 +5613,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
+          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -5514,6 +5644,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`idempotency-key-reused`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -5765,6 +5901,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "416":
           description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -6022,6 +6164,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `replica-damaged`"
           content:
@@ -6191,6 +6339,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "416":
           description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -6375,6 +6529,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "416":
           description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -6596,6 +6756,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`, `replica-damaged`"
           content:
@@ -6652,6 +6818,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "426":
           description: "`upgrade-required`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -6798,6 +6970,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -6890,6 +7068,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "410":
           description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -7006,6 +7190,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "415":
           description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -7128,6 +7318,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "416":
           description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -7417,6 +7613,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
           content:
@@ -7642,6 +7844,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
           content:
@@ -7757,6 +7965,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
           content:
@@ -7844,6 +8058,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "403":
           description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -7956,6 +8176,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "410":
           description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -8126,6 +8352,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
           content:
@@ -8221,6 +8453,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "410":
           description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -8364,6 +8602,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
           content:
@@ -8466,6 +8710,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
           content:
@@ -8561,6 +8811,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "410":
           description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -8705,6 +8961,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
           content:
@@ -8814,6 +9076,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "410":
           description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -8932,6 +9200,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
           content:
@@ -8995,6 +9269,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -9042,6 +9322,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "403":
           description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -9109,6 +9395,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -9204,6 +9496,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -9466,6 +9764,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -9591,6 +9895,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -9689,6 +9999,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -9769,6 +10085,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -9830,6 +10152,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "409":
           description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -9909,6 +10237,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -9972,6 +10306,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -10061,6 +10401,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -10084,7 +10430,7 @@ paths:
       operationId: whoAmI
       tags:
         - access
-      summary: Show the caller and its grants
+      summary: Show the caller, its grants and its limits
       description: A request without credentials shows what anonymous callers may do.
       responses:
         "200":
@@ -10120,6 +10466,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "403":
           description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -10205,6 +10557,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -10485,6 +10843,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -10567,6 +10931,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -10579,7 +10949,7 @@ paths:
       tags:
         - access
       summary: Show a key, without its secret
-      description: Returns the view of the responding broker. Needs `admin`.
+      description: "`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`."
       parameters:
         - schema:
             type: string
@@ -10615,7 +10985,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/Key"
+                $ref: "#/components/schemas/KeyDetails"
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -10636,6 +11006,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -10758,6 +11134,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -10857,6 +11239,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -11021,6 +11409,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -11101,6 +11495,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
@@ -11190,6 +11590,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
           content:
@@ -11249,6 +11655,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "403":
           description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:

@@ -5,7 +5,7 @@ import { IncompatibleVersionError } from './types/feature-level.ts'
 import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
-import { describeMetrics } from './broker/metrics.ts'
+import { describeAccessMetrics, describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
 import { connectionsWithin, openFilesMax, tlsConnectionsWithin } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
@@ -67,6 +67,7 @@ interface Parts {
   readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>
   readonly secrets: BrokerSecrets
   readonly logger: Logger
+  readonly auditLogger: Logger
   readonly metrics: Metrics
   readonly stages: Stages
 }
@@ -93,7 +94,8 @@ class Broker implements RunningBroker {
   static async open(config: BrokerConfig): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
-    const secrets = new BrokerSecrets(config, logger)
+    const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
+    const secrets = new BrokerSecrets(config, auditLogger)
     const metrics = createMetrics({ withProcess: true })
     const stages = countStages(metrics)
     const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
@@ -110,10 +112,13 @@ class Broker implements RunningBroker {
       onWarning: warn,
       onDamaged: (report) => storeEvents.emit('damage', report),
     })
-    return new Broker(config, { store, storeEvents, secrets, logger, metrics, stages })
+    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages })
   }
 
-  constructor(config: BrokerConfig, { store, storeEvents, secrets, logger, metrics, stages }: Parts) {
+  constructor(
+    config: BrokerConfig,
+    { store, storeEvents, secrets, logger, auditLogger, metrics, stages }: Parts,
+  ) {
     this.id = config.brokerId
     this.#config = config
     this.#secrets = secrets
@@ -144,6 +149,7 @@ class Broker implements RunningBroker {
       bootId,
       newId: randomUUID,
       logger,
+      auditLogger,
       stages,
       publicUrl: () => this.publicUrl,
       onRemoved: () => {
@@ -161,6 +167,7 @@ class Broker implements RunningBroker {
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
+    secrets.on('change', (change) => engine.audit.recordLogged(change))
     this.#gateway = this.#buildGateway()
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),
@@ -174,6 +181,7 @@ class Broker implements RunningBroker {
       () => this.#composition.control?.services.access,
       () => engine.time.nowMs(),
     )
+    describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
     describeGroupMetrics(
       this.#metrics,
       () => this.#composition.control?.services.groups.coordinators.all() ?? [],
@@ -244,6 +252,7 @@ class Broker implements RunningBroker {
       autoCreateGroups,
       allowedOrigins,
       anyOriginTopics,
+      trustedProxies: this.#config.trustedProxies,
       produceTimeoutMs,
       inFlightBytesMax: memory.bodyBytesMax,
       storingBytesMax: memory.storingBytesMax,

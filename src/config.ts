@@ -5,7 +5,7 @@ import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from '
 import { checkPortsDiffer, checkTls } from './config/network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
-import { parseSeed, readSecrets, type Seed } from './config/values.ts'
+import { isNetwork, parseSeed, readSecrets, type Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import type { LevelRange } from './types/feature-level.ts'
 import { brokerId, type BrokerId } from './types/ids.ts'
@@ -153,6 +153,8 @@ function check(settings: Settings): BrokerConfig {
   if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {
     report(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
   }
+  for (const proxy of settings.trustedProxies.filter((text) => !isNetwork(text)))
+    report(`trustedProxies has '${proxy}', which is neither an IP address nor a network such as 10.1.0.0/16.`)
   checkTls(settings, report)
   checkPortsDiffer(settings, report)
   if (settings.suspectMs < 3 * settings.heartbeatMs) {

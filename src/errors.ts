@@ -1,4 +1,5 @@
 import { describeDifferences, type ConfigProblem, type Difference } from './types/settings.ts'
+import { AUDIT_TOPIC, isInternalTopic, RESERVED_TOPIC_PREFIX } from './types/topic.ts'
 
 /** All error codes. `gateway/problem.ts` maps them to HTTP, and `/problems/{code}` documents each. */
 export const ERROR_CODES = [
@@ -49,6 +50,7 @@ export const ERROR_CODES = [
   'not-enough-in-sync',
   'overloaded',
   'issuer-unavailable',
+  'rate-limited',
   'draining',
   'internal',
   'outcome-unknown',
@@ -60,6 +62,7 @@ export const ERROR_CODES = [
   'member-fenced',
   'too-many-groups',
   'too-many-members',
+  'too-many-partitions',
   'invalid-delivery',
 ] as const
 
@@ -108,6 +111,20 @@ export function groupConfigDiffers(name: string, differences: readonly Differenc
     ? 'The mode of a group cannot change. Omit the mode, or use another group name.'
     : undefined
   return new SynodError('group-config-differs', detail, { hint, facts: { differences } })
+}
+
+/** Call this before a client creates, changes or writes to a topic. Errors: 'invalid-parameter'. */
+export function rejectInternalTopic(name: string): void {
+  if (!isInternalTopic(name)) return
+  if (name === AUDIT_TOPIC)
+    throw new SynodError('invalid-parameter', `The topic ${name} is read-only: only the brokers change it.`, {
+      hint: `Read it with: synod tail ${name} --from earliest`,
+    })
+  throw new SynodError(
+    'invalid-parameter',
+    `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
+    { hint: 'Choose another name.' },
+  )
 }
 
 /** Call this with `metadata.level` before proposing data that brokers below level `needed` cannot read. */

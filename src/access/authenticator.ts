@@ -169,7 +169,9 @@ export class Authenticator {
   #anonymous(isRemote: boolean): Principal {
     const credentials = this.#options.credentials()
     const identity = { kind: 'anonymous', isRemote } as const
-    const { grants, limits } = credentials.key(ANONYMOUS)!
+    const { grants, limits: stored } = credentials.key(ANONYMOUS)!
+    // Without grants, anonymous requests are mostly sessions that will send a token. Many can share one address.
+    const limits = grants.length === 0 ? {} : stored
     if (!credentials.isEmpty) return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits }
     const openTo = this.#options.openTo()
     if (openTo === 'all' || (openTo === 'local' && !isRemote))

@@ -34,9 +34,16 @@ export interface Access {
   /** `origin` is the page that may use the ticket. `identify` redeems it. */
   createTicket(principal: Principal, origin: string | undefined): string
 
+  /** What counts against the principal's limit `partitions`. */
+  partitionsCreatedBy(principal: Principal): number
+
   /** The anonymous entry, then the keys sorted by id. */
   keys(): readonly Key[]
   key(id: string): Key | undefined
+  /** The key has an open connection, which counts as a use. */
+  noteUse(id: string): void
+  /** The latest use of the key or its tokens, at all brokers that respond, since they started. Never rejects. */
+  lastUsedAtMs(id: string): Promise<number | undefined>
   /** `text` is the secret, which cannot be retrieved later. Errors: 'invalid-config'. */
   createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }>
   /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */

@@ -12,7 +12,7 @@ export interface Limits {
   readonly readBytesPerSecond?: number | undefined
   /** Open WebSockets, streams and ingests. */
   readonly streams?: number | undefined
-  /** Of all topics that the principal created. */
+  /** Those that the principal has created, in all existing topics. */
   readonly partitions?: number | undefined
 }
 
@@ -72,9 +72,11 @@ export interface Author {
   readonly principal: string
   readonly keyId?: string | undefined
   readonly issuer?: Principal['issuer'] | undefined
+  /** The limit `partitions` of an issuer's principal. Apply looks that of a key up. */
+  readonly partitionsMax?: number | undefined
 }
 
-export function authorOf({ id, identity, issuer }: Principal): Author {
-  if (issuer !== undefined) return { principal: id, issuer }
+export function authorOf({ id, identity, issuer, limits }: Principal): Author {
+  if (issuer !== undefined) return { principal: id, issuer, partitionsMax: limits.partitions }
   return 'keyId' in identity ? { principal: id, keyId: identity.keyId } : { principal: id }
 }

@@ -55,20 +55,28 @@ export function requireCredentials(principal: Principal): void {
   if (principal.id === ANONYMOUS && !principal.isOpen) throw refusal(principal, [])
 }
 
-/** The error for a principal that lacks these grants. */
-export function refusal(principal: Principal, missing: readonly Grant[]): SynodError {
-  const facts = { scope: missing.join(' ') }
-  if (principal.id === ANONYMOUS)
-    return new SynodError('unauthenticated', 'The request needs credentials, but has none.', {
-      hint: principal.whyClosed,
-      facts,
+/** The error for a principal that lacks grants. It carries both for the audit log. */
+export class Refusal extends SynodError {
+  readonly principal: Principal
+  readonly missing: readonly Grant[]
+
+  constructor(principal: Principal, missing: readonly Grant[]) {
+    const grants = `the grant${missing.length === 1 ? '' : 's'} ${missing.join(' and ')}`
+    const [code, detail] =
+      principal.id === ANONYMOUS
+        ? (['unauthenticated', 'The request needs credentials, but has none.'] as const)
+        : (['forbidden', `The request needs ${grants}, which '${principal.name}' does not have.`] as const)
+    super(code, detail, {
+      hint: principal.whyClosed ?? rulesHint(principal),
+      facts: { scope: missing.join(' ') },
     })
-  const grants = `the grant${missing.length === 1 ? '' : 's'} ${missing.join(' and ')}`
-  return new SynodError(
-    'forbidden',
-    `The request needs ${grants}, which '${principal.name}' does not have.`,
-    { hint: rulesHint(principal), facts },
-  )
+    this.principal = principal
+    this.missing = missing
+  }
+}
+
+export function refusal(principal: Principal, missing: readonly Grant[]): SynodError {
+  return new Refusal(principal, missing)
 }
 
 /** The usual hint is about keys. */

@@ -83,6 +83,7 @@ export class Composition {
     this.damage = this.#monitors.damage
     this.ports = gatewayPorts({
       self: config.brokerId,
+      audit: this.engine.audit,
       clusterId: () => store.identity.clusterId,
       services: () => this.#control?.services,
       health: () => this.#health(),
@@ -169,6 +170,7 @@ export class Composition {
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     control.services.access.caughtUp()
+    engine.audit.start(control.services.auditTopic)
     this.damage.start()
     this.#monitors.clock.start()
     hosting.reconcileOrphans()
@@ -194,6 +196,8 @@ export class Composition {
     this.engine.heartbeats.stop()
     this.engine.voteEligibility.halt()
     this.engine.consistencyChecks.stop()
+    this.engine.audit.stop()
+    this.#control?.services.access.use.stop()
     this.#control?.services.groups.stop()
     for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
@@ -203,6 +207,8 @@ export class Composition {
     const { heartbeats, registry } = this.engine
     if (this.#control !== undefined && !this.#isStopped) {
       this.#isDraining = true
+      // The last broker of a cluster can append only as long as it leads.
+      await this.engine.audit.flush()
       heartbeats.drain()
       await handOverAll(this.engine)
       registry.resignAll()
@@ -214,7 +220,8 @@ export class Composition {
 
   /** Rejects all pending calls and closes the store. Call it after the gateway has closed. */
   async stop(): Promise<void> {
-    const { transport, voteEligibility } = this.engine
+    const { transport, voteEligibility, audit } = this.engine
+    await audit.flush()
     this.halt()
     this.#control?.stop(new SynodError('draining', 'The broker is shutting down.', { retryAfterMs: 500 }))
     await transport.stop()

@@ -1,6 +1,7 @@
 import type { StoredGroup } from '../partition/hosting/group-kind.ts'
 import type { Hosting } from '../partition/hosting/hosting.ts'
 import { sameReplica, storeId, type BrokerId } from '../types/ids.ts'
+import type { Operation } from '../types/operation.ts'
 import type { Member } from '../types/topic.ts'
 import type { SynodError } from '../errors.ts'
 import { MetadataGroup } from '../controller/metadata/metadata-group.ts'
@@ -100,9 +101,19 @@ export class ControlPlane {
         return this.#removed(event.broker)
       case 'placement-changed':
         return hosting.placed(event.topic, event.placement)
+      case 'store-recovered':
+        return this.#auditRecovery(event.operation)
       case 'cluster-formed':
         return
     }
+  }
+
+  /** Every broker applies the end of a recovery, so only the broker with the recovered store records it. */
+  #auditRecovery({ id, subject, problem }: Operation): void {
+    const { self, audit } = this.#options.engine
+    if (!('store' in subject) || subject.store !== self.store) return
+    const changes = { operation: id, store: subject.store, note: problem }
+    audit.record({ event: subject.kind, outcome: 'done', target: `/v1/brokers/${self.broker}`, changes })
   }
 
   #removed(broker: Member): void {

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { AuditLog } from '../audit/audit-log.ts'
 import { ShardTopic } from '../consumer-groups/coordinator/shard.ts'
 import { Metadata } from '../controller/metadata/metadata.ts'
 import { CallTable } from '../partition/routing/call-table.ts'
@@ -40,6 +41,8 @@ export interface Environment {
   /** Returns a globally unique id. */
   readonly newId: () => string
   readonly logger: Logger
+  /** For audit events, which `logLevel` must not hide. Default: `logger`. */
+  readonly auditLogger?: Logger
   readonly stages: Stages
   /** Milliseconds between consistency checks. Simulators shorten it. */
   readonly exchangeMs?: number
@@ -60,6 +63,7 @@ export interface Engine extends Environment {
   readonly host: ReplicaHost
   /** Hosting opens the shards of consumer groups through it, and their service listens to it. */
   readonly shardTopic: ShardTopic
+  readonly audit: AuditLog
 }
 
 /** `fatal` stops the broker. Each part depends only on parts above it, and subscribes to their events. */
@@ -123,6 +127,12 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     wallMs: () => time.nowMs(),
     checkpointEntries: config.overrides?.checkpointEntries,
   })
+  const audit = new AuditLog({
+    auditLogger: logger,
+    ...environment,
+    broker: brokerId,
+    wallMs: () => time.nowMs(),
+  })
   const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
-  return { ...shared, self, ...parts }
+  return { ...shared, self, audit, ...parts }
 }

@@ -1,7 +1,8 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { Health } from '../types/status.ts'
 import type { Topic } from '../types/topic.ts'
-import { SynodError } from '../errors.ts'
+import type { Audit } from '../audit/events.ts'
+import { rejectInternalTopic, SynodError } from '../errors.ts'
 import type { PartitionState, Ports } from '../gateway/ports.ts'
 import type { GroupState } from '../partition/routing/inspect.ts'
 import type { Services } from './services.ts'
@@ -12,6 +13,7 @@ import type { Services } from './services.ts'
  */
 export function gatewayPorts(options: {
   readonly self: BrokerId
+  readonly audit: Audit
   readonly clusterId: () => string
   readonly services: () => Services | undefined
   readonly health: () => Health
@@ -35,15 +37,7 @@ export function gatewayPorts(options: {
     })
   }
   return {
-    log: {
-      append: async (request) => {
-        checkWritable()
-        return services().clientLog.append(request)
-      },
-      read: async (request) => services().clientLog.read(request),
-      resolve: async (...request) => services().clientLog.resolve(...request),
-      leaderOf: (topic, partition) => options.services()?.log.leaderOf(topic, partition),
-    },
+    log: logPort(services, options.services, checkWritable),
     topics: {
       find: async (name, options) => services().directory.find(name, options),
       list: (query) => services().directory.list(query),
@@ -56,12 +50,16 @@ export function gatewayPorts(options: {
       delete: async (...call) => services().directory.delete(...call),
       describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
       moveLeader: async (topic, partition, to) => services().admin.moveLeader(topic, partition, to),
-      trim: async (...request) => services().clientLog.trim(...request),
+      trim: async (topic, ...request) => {
+        rejectInternalTopic(topic.name)
+        return services().clientLog.trim(topic, ...request)
+      },
       paxos: async (topic, partition) => services().inspector.partition(topic, partition),
     },
     get access() {
       return services().access
     },
+    audit: options.audit,
     operations: operationsPort(services),
     groups: groupsPort(() => {
       // Even a fetch writes to the log of its shard.
@@ -79,6 +77,23 @@ export function gatewayPorts(options: {
       describe: async () => services().status.describe(),
       health: options.health,
     },
+  }
+}
+
+function logPort(
+  services: () => Services,
+  servicesIfAny: () => Services | undefined,
+  checkWritable: () => void,
+): Ports['log'] {
+  return {
+    append: async (request) => {
+      checkWritable()
+      rejectInternalTopic(request.topic.name)
+      return services().clientLog.append(request)
+    },
+    read: async (request) => services().clientLog.read(request),
+    resolve: async (...request) => services().clientLog.resolve(...request),
+    leaderOf: (topic, partition) => servicesIfAny()?.log.leaderOf(topic, partition),
   }
 }
 

@@ -3,7 +3,7 @@ import { recordsKind } from '../partition/log/partition.ts'
 import { ReadAhead } from '../partition/log/read-ahead.ts'
 import { TailCache } from '../partition/log/tail-cache.ts'
 import { unknownFeature } from '../types/feature-level.ts'
-import { isInternalTopic, type Topic } from '../types/topic.ts'
+import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../types/topic.ts'
 import type { Engine } from './engine.ts'
 
 /** List each further state machine here (CONTRIBUTING.md#adding-a-state-machine). */
@@ -18,7 +18,7 @@ export function groupKinds({ config, clock, time, shardTopic }: Engine): (topic:
     time,
   })
   return ({ name }) => {
-    if (!isInternalTopic(name)) return records
+    if (!isInternalTopic(name) || name === AUDIT_TOPIC) return records
     const kind = [shardTopic, ...INTERNAL_TOPICS].find((internal) => internal.name === name)
     if (kind === undefined) throw unknownFeature(`the internal topic ${name}`)
     return kind

@@ -1,6 +1,8 @@
-import type { Metrics } from '../observability/metrics.ts'
+import type { UsageTable } from '../limits/usage.ts'
+import type { Metrics, Sample } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
+import type { Composition } from './composition.ts'
 import type { Engine } from './engine.ts'
 
 export function describeMetrics(
@@ -45,4 +47,34 @@ export function describeMetrics(
     counter(`lane_${lane}_bytes_sent_total`, `Bytes sent on the ${lane} lanes.`, () => counts().bytesOut)
     counter(`lane_${lane}_dropped_total`, `Frames dropped on the ${lane} lanes.`, () => counts().dropped)
   }
+}
+
+export function describeAccessMetrics(metrics: Metrics, composition: Composition, usage: UsageTable): void {
+  const { audit } = composition.engine
+  const family = (name: string, help: string, labels: string[], read: () => Sample[]) =>
+    metrics.labelled(name, help, labels, () => Promise.resolve(read()))
+  const samplesOf = (counts: ReadonlyMap<string, number>) =>
+    Array.from(counts, ([label, count]): Sample => [[label], count])
+  family(
+    'authentications_total',
+    'Credentials that were accepted, rejected or expired.',
+    ['kind', 'outcome'],
+    () => composition.control?.services.access.use.counts() ?? [],
+  )
+  family('refusals_total', 'Requests and frames whose caller lacked a right.', ['right'], () =>
+    samplesOf(audit.refusalCounts),
+  )
+  family('rate_limited_total', 'Requests that a limit rejected, and pauses of streams.', ['limit'], () =>
+    samplesOf(usage.limitedCounts),
+  )
+  metrics.gauge(
+    'audit_buffered_events',
+    'Audit events that wait for the audit topic.',
+    () => audit.bufferedCount,
+  )
+  metrics.counter(
+    'audit_lost_total',
+    'Audit events that are missing from the audit topic.',
+    () => audit.lostCount,
+  )
 }

@@ -1,3 +1,4 @@
+import { auditTopic } from './audit-topic.ts'
 import { groupService } from '../consumer-groups/service.ts'
 import { AccessService } from '../controller/access/access-service.ts'
 import { ClusterStatus } from '../controller/cluster-status.ts'
@@ -45,6 +46,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     clientLog: new OwnWritesLog(log),
     calls,
     directory,
+    auditTopic: auditTopic(metadata, directory, log),
     access: new AccessService({
       group,
       controller: calls,

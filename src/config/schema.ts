@@ -120,6 +120,11 @@ export const SCHEMA = z.strictObject({
     .max(100)
     .default([])
     .describe('Topics that every web page may write and read, including pages opened from a file.'),
+  trustedProxies: z
+    .array(z.string())
+    .max(100)
+    .default([])
+    .describe('Proxies whose X-Forwarded-For names the client, such as 10.0.0.5 or 10.1.0.0/16.'),
   produceTimeoutMs: z
     .int()
     .min(100)

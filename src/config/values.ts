@@ -1,4 +1,5 @@
 import { readFileSync, statSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { brokerId, type BrokerId } from '../types/ids.ts'
 import type { Settings } from './schema.ts'
 
@@ -67,4 +68,10 @@ function readSecretFile(file: string, report: Report): string | undefined {
   if ((mode & (uid === 0 ? 0o037 : 0o077)) !== 0 && process.platform !== 'win32')
     report(`${file} can be read by others: run chmod 600 ${file}.`)
   return text
+}
+
+/** Whether the text is an IP address, with or without the length of a network prefix. */
+export function isNetwork(text: string): boolean {
+  const [, address = '', bits = '0'] = /^([\da-f.:]+)(?:\/(\d{1,3}))?$/i.exec(text) ?? []
+  return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)
 }

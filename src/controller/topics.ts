@@ -2,15 +2,14 @@ import type { Author } from '../access/principal.ts'
 import type { InternalTopic } from '../partition/hosting/group-kind.ts'
 import type { TopicId } from '../types/ids.ts'
 import {
-  isInternalTopic,
+  AUDIT_TOPIC,
   REPLICATION_FACTOR_DEFAULT,
-  RESERVED_TOPIC_PREFIX,
   type Topic,
   type TopicQuery,
   type TopicSpec,
 } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import { requireLevel, SynodError } from '../errors.ts'
+import { rejectInternalTopic, requireLevel, SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 
@@ -36,7 +35,7 @@ export class TopicDirectory {
     name: string,
     { linearizable }: { readonly linearizable: boolean } = { linearizable: false },
   ): Promise<Topic | undefined> {
-    rejectReserved(name)
+    if (name !== AUDIT_TOPIC) rejectInternalTopic(name)
     const known = this.#group.metadata.topic(name)
     if (known !== undefined && !linearizable) return known
     await this.#calls.catchUp()
@@ -57,7 +56,7 @@ export class TopicDirectory {
     spec: TopicSpec,
     by?: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
-    rejectReserved(name)
+    rejectInternalTopic(name)
     const isPlain =
       spec.partitions === undefined &&
       spec.replicationFactor === undefined &&
@@ -74,7 +73,10 @@ export class TopicDirectory {
   }
 
   /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
-  async internal({ name, level, partitions }: InternalTopic): Promise<Topic> {
+  async internal(
+    { name, level, partitions }: Omit<InternalTopic, 'open'>,
+    config: Partial<TopicConfig> = {},
+  ): Promise<Topic> {
     const { metadata } = this.#group
     const known = metadata.topic(name)
     if (known !== undefined) return known
@@ -91,7 +93,7 @@ export class TopicDirectory {
     // The default also counts drained brokers, which cannot take replicas. The controller adds the missing ones later.
     const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, metadata.loads().length)
     try {
-      return (await this.#create(name, { partitions, replicationFactor, config: {} })).topic
+      return (await this.#create(name, { partitions, replicationFactor, config })).topic
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'topic-config-differs') throw error
       // A broker that is configured with another number of partitions came first.
@@ -106,7 +108,7 @@ export class TopicDirectory {
     ifRevision: number | undefined,
     by?: Author,
   ): Promise<Topic> {
-    rejectReserved(name)
+    rejectInternalTopic(name)
     const { topicId } = await this.#calls.change({
       kind: 'alterTopic',
       name,
@@ -120,7 +122,7 @@ export class TopicDirectory {
   }
 
   async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
-    rejectReserved(name)
+    rejectInternalTopic(name)
     await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null, by })
   }
 
@@ -149,13 +151,4 @@ export class TopicDirectory {
       hint: 'Create it again if it is still needed.',
     })
   }
-}
-
-function rejectReserved(name: string): void {
-  if (!isInternalTopic(name)) return
-  throw new SynodError(
-    'invalid-parameter',
-    `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
-    { hint: 'Choose another name.' },
-  )
 }

@@ -4,18 +4,22 @@ import { z } from '@hono/zod-openapi'
 
 import { UNKNOWN_CALLER } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
+import { Meter } from '../limits/meter.ts'
 import { invariant } from '../types/invariant.ts'
+import { withAudit } from './api/audited-endpoint.ts'
 import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
 import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
-import { Admission } from './server/byte-budget.ts'
+import { Admission } from './server/admission.ts'
 import { admit, admitAgain, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
 import { withResourceMetadata } from './server/protected-resource.ts'
+import { auditError, auditSecretUse, isChange } from './server/request-audit.ts'
+import { limitRequest } from './server/request-limits.ts'
 import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
 
@@ -26,15 +30,17 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
-/** The context while the dispatcher fills in `params`, `rule` and `principal`. */
-type UnroutedContext = { -readonly [Name in keyof RequestContext]: RequestContext[Name] }
+/** The context while the dispatcher fills it in. `operationId` names the request in the audit log. */
+type UnroutedContext = { -readonly [Name in keyof RequestContext]: RequestContext[Name] } & {
+  operationId: string
+}
 
 /** Routes each request to its endpoint, and turns errors into problem documents. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
   readonly #origins: OriginGuard
-  readonly #table = new RouteTable(ENDPOINTS)
+  readonly #table = new RouteTable(ENDPOINTS.map(withAudit))
   /** Shared with WebSocket sessions, which also produce. */
   readonly produceParts: ProduceParts
   #requestCount = 0
@@ -59,8 +65,9 @@ export class Dispatcher {
   dispatch(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const requestId = this.newRequestId()
     const [path, search] = splitTarget(request.url ?? '/')
-    const { ports, options, closing, responses, ingests, longRequests } = this.#gateway
+    const { ports, options, closing, responses, ingests, longRequests, addresses, usage } = this.#gateway
     const host = request.headers.host ?? 'localhost'
+    const address = addresses.of(request)
     // No spread here: copying objects cost 5% of the leader's CPU time.
     const context: UnroutedContext = {
       ports,
@@ -69,6 +76,8 @@ export class Dispatcher {
       responses,
       ingests,
       longRequests,
+      addresses,
+      usage,
       requestId,
       path,
       search,
@@ -76,9 +85,14 @@ export class Dispatcher {
       principal: UNKNOWN_CALLER,
       rule: 'public',
       host,
+      address,
+      meter: new Meter(usage, UNKNOWN_CALLER, address),
+      changes: undefined,
+      operationId: '',
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
     this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) => {
+      auditError(context, context.operationId, error)
       this.#fail(request, response, context, error)
     })
   }
@@ -107,6 +121,7 @@ export class Dispatcher {
     }
     rejectCredentialsInUrl(request)
     const { endpoint, queryNames, params } = this.#table.match(method, context.path)
+    context.operationId = endpoint.route.operationId
     // Produce handlers write all headers at once, which is faster.
     const isProduce = endpoint.body === 'record' || endpoint.body === 'batch'
     if (!isProduce) setCommonHeaders(response, context)
@@ -116,6 +131,11 @@ export class Dispatcher {
       group: params[1],
     })
     context.principal = admitted instanceof Promise ? await admitted : admitted
+    const { meter } = context
+    meter.principal = context.principal
+    limitRequest(meter, endpoint, response)
+    if (!isProduce && isChange(endpoint.route)) context.changes = new Map()
+    else auditSecretUse(context, context.operationId)
     const query = parseQuery(context.search, queryNames)
     context.params = params
     context.rule = endpoint.route.access
@@ -124,14 +144,17 @@ export class Dispatcher {
     if (endpoint.body === undefined)
       return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
 
-    if (isProduce) parts.admission.check(Number(request.headers['content-length'] ?? 0))
+    if (isProduce) parts.admission.check(meter.callerId, Number(request.headers['content-length'] ?? 0))
     const { changeCount } = context.longRequests
     const body = await this.#readBody(request, response, endpoint.body, awaitsContinue)
     let leave: (() => void) | undefined
     try {
       // A client could send the headers early, and the body after its key was revoked.
       if (context.longRequests.changeCount !== changeCount) admitAgain(context)
-      if (isProduce) leave = parts.admission.enter(body.bytes.length)
+      if (isProduce) {
+        leave = parts.admission.enter(meter.callerId, body.bytes.length)
+        meter.pay('produceBytesPerSecond', body.bytes.length)
+      }
       if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
       await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })
     } finally {

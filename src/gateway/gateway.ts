@@ -9,12 +9,15 @@ import {
 import type { Duplex } from 'node:stream'
 
 import { Listener } from '../listener/listener.ts'
+import { UsageTable } from '../limits/usage.ts'
+import { SYSTEM_CLOCK } from '../time/clock.ts'
 import { invariant } from '../types/invariant.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
 import { isGroupPath } from './problem.ts'
 import { ByteBudget } from './server/byte-budget.ts'
+import { ClientAddresses } from './server/client-address.ts'
 import type { GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
 import {
@@ -46,6 +49,7 @@ function isWebSocketUpgrade(request: IncomingMessage): boolean {
 
 /** The broker's public server for HTTP and WebSocket. */
 export class Gateway {
+  readonly usage = new UsageTable(SYSTEM_CLOCK)
   readonly #options: GatewayOptions
   readonly #closing = new AbortController()
   readonly #budget: ByteBudget
@@ -75,7 +79,12 @@ export class Gateway {
     this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
     const longRequests = (this.#longRequests = new LongRequests(ports))
     const closing = this.#closing.signal
-    const context: GatewayContext = { ports, options, closing, responses, ingests, longRequests }
+    const callers = {
+      longRequests,
+      addresses: new ClientAddresses(options.trustedProxies),
+      usage: this.usage,
+    }
+    const context: GatewayContext = { ports, options, closing, responses, ingests, ...callers }
     const origins = new OriginGuard(context)
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
@@ -101,6 +110,7 @@ export class Gateway {
     })
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
+      this.usage.sweep()
       this.#connections.sweep()
       longRequests.sweep()
     }, options.sweepMs)

@@ -19,6 +19,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   allowedOrigins: [] as readonly string[],
   /** Topics that any web page may produce to and read, including pages opened from a file. */
   anyOriginTopics: [] as readonly string[],
+  /** Addresses and networks whose X-Forwarded-For is believed. */
+  trustedProxies: [] as readonly string[],
   /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
   produceTimeoutMs: 5_000,
   /** Key, value and headers of one record. A topic's own setting may be lower. */

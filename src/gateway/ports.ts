@@ -1,5 +1,6 @@
 import type { Access } from '../access/port.ts'
 import type { Author } from '../access/principal.ts'
+import type { Audit } from '../audit/events.ts'
 import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
@@ -23,6 +24,7 @@ export interface Ports {
   readonly groups: ConsumerGroups
   /** Reading this member throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
+  readonly audit: Audit
 }
 
 export interface Topics {

@@ -1,4 +1,5 @@
 import { SynodError, type ErrorCode } from '../errors.ts'
+import { redactJson } from '../types/redact.ts'
 
 /** How an error code appears in HTTP. */
 export interface ProblemKind {
@@ -64,6 +65,7 @@ export const PROBLEMS = {
   'no-quorum': retryable(503, 'The partition has no majority'),
   'not-enough-in-sync': retryable(503, 'Too few replicas are in sync'),
   overloaded: retryable(503, 'The broker is overloaded'),
+  'rate-limited': retryable(429, 'The caller has reached one of its limits'),
   draining: retryable(503, 'The broker is shutting down'),
   internal: uncertain(500, 'The broker had an internal error'),
   'outcome-unknown': uncertain(504, 'The request may or may not have taken effect'),
@@ -76,6 +78,7 @@ export const PROBLEMS = {
   'member-fenced': permanent(409, 'Another process has taken over this member'),
   'too-many-groups': permanent(409, 'There are too many consumer groups'),
   'too-many-members': permanent(409, 'The consumer group has too many members'),
+  'too-many-partitions': permanent(409, 'The caller has reached its limit of partitions'),
   'invalid-delivery': permanent(400, 'The delivery is not valid'),
 } as const satisfies Record<ErrorCode, ProblemKind>
 
@@ -162,6 +165,7 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   overloaded: 'Retry with backoff and fewer concurrent requests, or use another broker.',
   'issuer-unavailable':
     'Retry, or use another broker. An administrator sees the cause with `synod issuer list`.',
+  'rate-limited': 'Wait as long as Retry-After says, then retry. GET /v1/whoami shows your limits.',
   draining: 'Retry on another broker. GET /v1/brokers lists them.',
   internal: 'Retry reads and idempotent writes. If the error persists, give the requestId to your operator.',
   'outcome-unknown':
@@ -178,6 +182,8 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'member-fenced': 'Stop this process, or give each process its own member name.',
   'too-many-groups': 'Delete the groups that you no longer use. Readers that share no work need no group.',
   'too-many-members': 'Run fewer members, or use a group in queue mode, which takes any number of workers.',
+  'too-many-partitions':
+    'Use fewer partitions, delete topics that you created, or ask an administrator to raise your limit.',
   'invalid-delivery': 'Send the delivery unchanged, to the group that you fetched it from.',
 }
 
@@ -209,7 +215,8 @@ export function toProblem(
   const isSafeToRetry = (isIdempotent || isGroupRetry) && kind.sideEffects === 'possible'
   const status = code === 'partial-append' ? worstStatus(known?.facts['results']) : kind.status
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
-  return {
+  // Problems quote the request, and clients and proxies log them.
+  return redactJson({
     ...known?.facts,
     type: `/problems/${code}`,
     title: kind.title,
@@ -224,7 +231,7 @@ export function toProblem(
       : (known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code])),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
-  }
+  })
 }
 
 /** Repeats parts of the problem as headers, for clients that ignore the body. */

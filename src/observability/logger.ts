@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer'
 import { writeSync } from 'node:fs'
 import { pino, stdTimeFunctions } from 'pino'
 import { escapeLineSeparators } from '../types/json-line.ts'
+import { HIDDEN, redact, SECRET_NAMES } from '../types/redact.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
@@ -26,9 +27,8 @@ export interface LoggerOptions {
   readonly write?: (line: string) => void
 }
 
-/** Fields with these names are redacted, up to two levels deep. */
-const SECRET_NAMES = ['secret', 'clusterSecret', 'password', 'token', 'authorization', 'cookie', 'key']
-const HIDDEN = SECRET_NAMES.flatMap((name) => [name, `*.${name}`, `*.*.${name}`])
+/** Fields with secret names are redacted up to two levels deep. */
+const SECRET_PATHS = SECRET_NAMES.flatMap((name) => [name, `*.${name}`, `*.*.${name}`])
 
 /** Writes one JSON object per line: time, level, message, facts. */
 export function createLogger(options: LoggerOptions): Logger {
@@ -40,9 +40,9 @@ export function createLogger(options: LoggerOptions): Logger {
     errorKey: 'error',
     timestamp: stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
-    redact: { paths: HIDDEN, censor: '(hidden)' },
+    redact: { paths: SECRET_PATHS, censor: HIDDEN },
   }
-  return pino(settings, { write: (line: string) => write(escapeLineSeparators(line)) })
+  return pino(settings, { write: (line: string) => write(escapeLineSeparators(redact(line))) })
 }
 
 /** How long a write blocks on a full pipe before the line is dropped. */

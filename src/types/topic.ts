@@ -7,8 +7,10 @@ export const PARTITIONS_PER_TOPIC_MAX = 1_000
 export const TOPIC_NAME = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$/
 export const TOPIC_NAME_HINT =
   'A name has 1 to 249 letters, digits, dots, underscores and dashes, and does not begin with a dot or a dash.'
-/** Marks internal topics, which clients can neither see nor change. */
+/** Marks internal topics, which clients cannot change. They can see none but the audit topic. */
 export const RESERVED_TOPIC_PREFIX = '_synod.'
+/** Holds the audit log, as ordinary records. */
+export const AUDIT_TOPIC = '_synod.audit'
 
 export function isInternalTopic(name: string): boolean {
   return name.startsWith(RESERVED_TOPIC_PREFIX)

@@ -6,6 +6,10 @@ import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus } from '../../src/types/status.ts'
 import { LongRequests } from '../../src/gateway/server/long-requests.ts'
+import { ClientAddresses } from '../../src/gateway/server/client-address.ts'
+import { Meter } from '../../src/limits/meter.ts'
+import { UsageTable } from '../../src/limits/usage.ts'
+import { SYSTEM_CLOCK } from '../../src/time/clock.ts'
 import { openAccess } from '../support/access.ts'
 import { pluck } from '../support/lists.ts'
 import { FakeLog } from './fake-log.ts'
@@ -84,6 +88,7 @@ export function fakePorts(brokerCount = 3): FakePorts {
     cluster,
     groups: NO_GROUPS,
     access: openAccess(),
+    audit: { record() {}, recordRefusal() {} },
     operations: new FakeOperations(ids),
     topics: new FakeTopics(log, ids),
   }
@@ -106,6 +111,8 @@ export function gate() {
 /** The context for calling a handler without a gateway. Logged errors are added to `errors`. */
 export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestContext {
   const log = { info() {}, warn() {}, error: (fields: unknown) => void errors.push(fields) }
+  const principal = ports.access.resolve({ kind: 'anonymous', isRemote: false })
+  const usage = new UsageTable(SYSTEM_CLOCK)
   return {
     ports,
     options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0.0.0', metrics: () => Promise.resolve(''), log },
@@ -115,10 +122,14 @@ export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestCo
     longRequests: new LongRequests(ports),
     requestId: 'r1',
     rule: 'anyone',
-    principal: ports.access.resolve({ kind: 'anonymous', isRemote: false }),
+    principal,
+    usage,
+    meter: new Meter(usage, principal, '127.0.0.1'),
     path: '/',
     search: '',
     params: [],
     host: 'localhost:8080',
+    address: '127.0.0.1',
+    addresses: new ClientAddresses([]),
   }
 }

@@ -207,6 +207,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     autoCreateGroups: true,
     allowedOrigins: [],
     anyOriginTopics: [],
+    trustedProxies: [],
     produceTimeoutMs: 10_000,
     heartbeatMs: 100,
     suspectMs: 1_000,

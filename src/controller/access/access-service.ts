@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { Authenticator, type Caller } from '../../access/authenticator.ts'
 import type { TokenSpec } from '../../access/derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
+import { CredentialUse } from '../../access/credential-use.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
 import type { Access, Propagated } from '../../access/port.ts'
 import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
@@ -23,6 +24,8 @@ import { TicketService } from './ticket-service.ts'
 
 /** How long a change waits for each broker to apply it. */
 const PROPAGATE_MS = 3_000
+/** How long a broker has to say when a key was last used. */
+const LAST_USED_MS = 1_000
 /** How long after its start a broker holds requests back, in the hope of catching up with the controller first. */
 const CATCH_UP_MS = 3_000
 
@@ -44,11 +47,13 @@ export interface AccessOptions {
 
 /** Identifies callers from this broker's metadata, and changes keys and issuers through the controller. */
 export class AccessService implements Access {
+  readonly use: CredentialUse
   readonly #options: AccessOptions
   readonly #authenticator: Authenticator
   readonly #jwts: JwtVerifier
   readonly #tickets: TicketService
   readonly #applied: Call<number, undefined>
+  readonly #lastUsed: Call<string, number>
   readonly #listeners = new Set<() => void>()
   readonly #catchingUp = new Waiters<0>()
   readonly #catchUpUntilMs: number
@@ -75,6 +80,14 @@ export class AccessService implements Access {
       jwts: this.#jwts,
       credentials: () => group.metadata.access,
       openTo: () => this.#openTo(),
+    })
+    this.use = new CredentialUse(clock, options.wallMs)
+    this.#lastUsed = calls.define({
+      name: 'keyLastUsed',
+      request: json(z.string()),
+      reply: json(z.number()),
+      effect: () => 'read-only',
+      run: (id) => this.use.lastUsedAtMs(id) ?? 0,
     })
     this.#applied = calls.define({
       name: 'applied',
@@ -103,6 +116,7 @@ export class AccessService implements Access {
   /** The keys, the issuers or the members have changed, and with them possibly the rights of callers. */
   changed(): void {
     this.#jwts.followIssuers()
+    this.use.retain((id) => this.key(id) !== undefined)
     for (const listener of this.#listeners) listener()
   }
 
@@ -112,7 +126,18 @@ export class AccessService implements Access {
   }
 
   identify(caller: Caller): Principal | Promise<Principal> {
-    return this.#isCurrent ? this.#identifyNow(caller) : this.#identifyAtStart(caller)
+    try {
+      const found = this.#isCurrent ? this.#identifyNow(caller) : this.#identifyAtStart(caller)
+      if (!(found instanceof Promise)) return this.use.accepted(found)
+      found.then(
+        (principal) => this.use.accepted(principal),
+        (error: unknown) => this.use.rejected(caller.authorization, error),
+      )
+      return found
+    } catch (error) {
+      this.use.rejected(caller.authorization, error)
+      throw error
+    }
   }
 
   /**
@@ -167,6 +192,10 @@ export class AccessService implements Access {
     return this.#tickets.create(principal, origin)
   }
 
+  partitionsCreatedBy({ id }: Principal): number {
+    return this.#options.group.metadata.partitionsCreatedBy(id)
+  }
+
   keys(): readonly Key[] {
     const { access } = this.#options.group.metadata
     return [access.key(ANONYMOUS)!, ...access.keys().filter(({ id }) => id !== ANONYMOUS)]
@@ -174,6 +203,20 @@ export class AccessService implements Access {
 
   key(id: string): Key | undefined {
     return this.#options.group.metadata.access.key(id)
+  }
+
+  noteUse(id: string): void {
+    this.use.used(id)
+  }
+
+  async lastUsedAtMs(id: string): Promise<number | undefined> {
+    const { group, calls, isAlive } = this.#options
+    const context = { group: CONTROLLER_GROUP, timeoutMs: LAST_USED_MS }
+    const brokers = group.metadata
+      .brokers()
+      .filter((broker) => broker.id === calls.self || isAlive(broker.id))
+    const times = brokers.map((broker) => calls.at(broker.id, this.#lastUsed, id, context).catch(() => 0))
+    return Math.max(0, ...(await Promise.all(times))) || undefined
   }
 
   async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {

@@ -35,6 +35,7 @@ const by = z
     principal: z.string().max(512),
     keyId: z.string().max(64).optional(),
     issuer: z.strictObject({ name: issuerName, version: issuerVersion }).optional(),
+    partitionsMax: whole.optional(),
   })
   .optional()
 const keyId = z.string().regex(KEY_ID)

@@ -136,10 +136,10 @@ function withDefaults<Value>(stored: Value, defaults: Partial<Value>): Value {
   return { ...stored, ...defaults, ...stored }
 }
 
-function readTopic({ topic, createdBy, alteredBy }: TopicEntry): TopicEntry {
+function readTopic({ topic, createdBy, alteredBy, creators }: TopicEntry): TopicEntry {
   const partitions = topic.partitions.map(readPlacement)
   const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, topic.config)
-  return { topic: { ...topic, config, partitions }, createdBy, alteredBy }
+  return { topic: { ...topic, config, partitions }, createdBy, alteredBy, ...(creators && { creators }) }
 }
 
 function readPlacement({ voters, ...stored }: PartitionPlacement): PartitionPlacement {

@@ -90,6 +90,10 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.partitionCount
   }
 
+  partitionsCreatedBy(principal: string): number {
+    return this.#tables.topics.partitionsCreatedBy(principal)
+  }
+
   topic(name: string): Topic | undefined {
     return this.#tables.topics.get(name)?.topic
   }

@@ -55,6 +55,8 @@ export type MetadataEvent =
   | { readonly kind: 'cluster-formed'; readonly clusterId: string }
   | { readonly kind: 'access-changed' }
   | { readonly kind: 'broker-changed'; readonly broker: Member }
+  /** An unsafe recovery or the replacement of a store has finished. */
+  | { readonly kind: 'store-recovered'; readonly operation: Operation }
   | { readonly kind: 'broker-removed'; readonly broker: Member }
   | {
       readonly kind: 'partitions-created'

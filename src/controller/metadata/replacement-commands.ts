@@ -89,7 +89,13 @@ export function endReplacement(
   const { pendingStore: _, ...known } = before
   const member: Member = { ...known, store }
   members.put(member)
-  return { outcome, events: [{ kind: 'broker-changed', broker: member }] }
+  return {
+    outcome,
+    events: [
+      { kind: 'broker-changed', broker: member },
+      { kind: 'store-recovered', operation: ended },
+    ],
+  }
 }
 
 /**
@@ -125,5 +131,6 @@ export function recoverUnsafely(command: CommandOf<'recoverUnsafely'>, tables: T
   operations.progress(operation.id, operation.stepsDone + command.groups.length)
   if (!command.isLast) return { outcome: { kind: 'carried-out' }, events }
   const ended = operations.end(operation.id, { state: 'done', atMs, problem: command.note })
+  events.push({ kind: 'store-recovered', operation: ended })
   return { outcome: { kind: 'operation', operation: ended }, events }
 }

@@ -1,6 +1,7 @@
 import { groupId, topicId } from '../../types/ids.ts'
 import { topicSettings } from '../../types/topic-settings.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
+import { partitionLimitProblem, withCreator } from '../access/partition-limit.ts'
 import type { CommandOf, Replicas } from './commands.ts'
 import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
 import type { TopicEntry } from './topic-table.ts'
@@ -29,7 +30,9 @@ function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataAppl
   const existing = tables.topics.get(command.name)
   if (existing !== undefined) return compare(existing, command)
   const replicationFactor = command.partitions[0]!.length
-  const problem = newPartitionsProblem(0, command.partitions, replicationFactor, tables)
+  const problem =
+    newPartitionsProblem(0, command.partitions, replicationFactor, tables) ??
+    partitionLimitProblem(command.by, command.partitions.length, tables)
   if (problem !== undefined) return refused(problem)
   const invalid = configProblem(command.config, replicationFactor)
   if (invalid !== undefined)
@@ -38,7 +41,9 @@ function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataAppl
   const id = topicId(`t${tables.allocate('nextTopic')}`)
   const partitions = newPartitions(0, command.partitions, tables)
   const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
-  tables.topics.put({ topic, createdBy: requestId, alteredBy: undefined })
+  tables.topics.put(
+    withCreator({ topic, createdBy: requestId, alteredBy: undefined }, command.by, partitions.length),
+  )
   return {
     outcome: { kind: 'created', topic },
     events: [{ kind: 'partitions-created', topic, placements: partitions }],
@@ -75,7 +80,9 @@ function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplie
   if (addPartitions !== undefined) {
     const before = topic.partitions.length
     if (addPartitions.after !== before) return withoutEvents({ kind: 'partitions-differ', topic })
-    const problem = newPartitionsProblem(before, addPartitions.replicas, replicationFactor, tables)
+    const problem =
+      newPartitionsProblem(before, addPartitions.replicas, replicationFactor, tables) ??
+      partitionLimitProblem(command.by, addPartitions.replicas.length, tables)
     if (problem !== undefined) return refused(problem)
   }
   const isConfigSame = sameConfig(topic.config, config)
@@ -88,7 +95,7 @@ function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplie
     revision: topic.revision + 1,
   }
   rememberAlteration(entry, tables)
-  tables.topics.put({ ...entry, topic: altered, alteredBy: requestId })
+  tables.topics.put(withCreator({ ...entry, topic: altered, alteredBy: requestId }, command.by, added.length))
   const events: MetadataEvent[] = []
   if (!isConfigSame) events.push({ kind: 'topic-altered', topic: altered })
   if (added.length > 0) events.push({ kind: 'partitions-created', topic: altered, placements: added })

@@ -28,6 +28,8 @@ export interface TopicEntry {
   readonly topic: Topic
   readonly createdBy: string
   readonly alteredBy: string | undefined
+  /** How many of its partitions each principal has created. */
+  readonly creators?: Readonly<Record<string, number>>
 }
 
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
@@ -39,6 +41,7 @@ export class TopicTable {
   readonly #names: string[] = []
   readonly #partitions = new Map<GroupId, { readonly topic: Topic; readonly placement: PartitionPlacement }>()
   readonly #loads = new Map<BrokerId, AssignedLoad>()
+  readonly #createdCounts = new Map<string, number>()
   readonly #changing = new Set<GroupId>()
   readonly #changed = new Set<string>()
 
@@ -64,6 +67,10 @@ export class TopicTable {
     return this.#loads.get(broker) ?? NO_LOAD
   }
 
+  partitionsCreatedBy(principal: string): number {
+    return this.#createdCounts.get(principal) ?? 0
+  }
+
   /** In name order. */
   *all(): IterableIterator<Topic> {
     for (const name of this.#names) yield this.#entries.get(name)!.topic
@@ -83,8 +90,9 @@ export class TopicTable {
     this.#changed.add(topic.name)
     const before = this.#entries.get(topic.name)
     if (before === undefined) this.#names.splice(this.#lowerBound(topic.name), 0, topic.name)
-    else this.#forgetPartitions(before.topic)
+    else this.#forgetPartitions(before)
     this.#entries.set(topic.name, entry)
+    this.#addCreated(entry, 1)
     for (const placement of topic.partitions) {
       this.#partitions.set(placement.group, { topic, placement })
       if (placement.change !== undefined) this.#changing.add(placement.group)
@@ -96,7 +104,7 @@ export class TopicTable {
     const entry = this.#entries.get(name)
     invariant(entry !== undefined, 'Only an existing topic is deleted.', name)
     this.#changed.add(name)
-    this.#forgetPartitions(entry.topic)
+    this.#forgetPartitions(entry)
     this.#entries.delete(name)
     this.#names.splice(this.#lowerBound(name), 1)
   }
@@ -158,8 +166,17 @@ export class TopicTable {
     return low
   }
 
-  #forgetPartitions(topic: Topic): void {
-    for (const placement of topic.partitions) {
+  #addCreated({ creators = {} }: TopicEntry, sign: 1 | -1): void {
+    for (const [principal, count] of Object.entries(creators)) {
+      const total = this.partitionsCreatedBy(principal) + sign * count
+      if (total === 0) this.#createdCounts.delete(principal)
+      else this.#createdCounts.set(principal, total)
+    }
+  }
+
+  #forgetPartitions(entry: TopicEntry): void {
+    this.#addCreated(entry, -1)
+    for (const placement of entry.topic.partitions) {
       this.#partitions.delete(placement.group)
       this.#changing.delete(placement.group)
       this.#addLoad(placement, -1)

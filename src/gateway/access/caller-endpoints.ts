@@ -6,7 +6,18 @@ import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
+import type { RequestContext } from '../server/context.ts'
 import { grantsSchema, limitsSchema } from './schemas.ts'
+
+const remainingSchema = z
+  .object({
+    requests: count('Requests that the caller can send at once.').optional(),
+    produceBytes: count('Bytes that it can produce at once.').optional(),
+    readBytes: count('Bytes that it can read at once.').optional(),
+    streams: count('Further streams that it can open.').optional(),
+    partitions: count('Further partitions that it can create.').optional(),
+  })
+  .openapi('Remaining', { description: 'What is left of each limit, at the responding broker.' })
 
 const callerSchema = z
   .object({
@@ -17,6 +28,7 @@ const callerSchema = z
     isOpen: z.boolean().describe('The cluster has no keys and asks for none.'),
     grants: grantsSchema('What the caller may do.'),
     limits: limitsSchema,
+    remaining: remainingSchema,
     expiresAt: time('When the credentials expire.').optional(),
   })
   .openapi('Caller')
@@ -51,14 +63,25 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
       operationId: 'whoAmI',
       tags: ['access'],
       access: 'anyone',
-      summary: 'Show the caller and its grants',
+      summary: 'Show the caller, its grants and its limits',
       description: 'A request without credentials shows what anonymous callers may do.',
       responses: { 200: jsonResponse('The caller.', callerSchema), ...problems('no-leader') },
     },
     handle: (c) => {
       const { id, name, isOpen = false, grants, limits, expiresAtMs } = c.env.principal
       const expiresAt = expiresAtMs === undefined ? undefined : timeText(expiresAtMs)
-      return c.json({ principal: id, name, isOpen, grants: [...grants], limits, expiresAt }, 200)
+      return c.json(
+        {
+          principal: id,
+          name,
+          isOpen,
+          grants: [...grants],
+          limits,
+          remaining: remainingOf(c.env),
+          expiresAt,
+        },
+        200,
+      )
     },
   }),
   honoEndpoint({
@@ -94,3 +117,14 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
     },
   }),
 ]
+
+function remainingOf({ meter, principal, ports }: RequestContext) {
+  const { partitions } = principal.limits
+  return {
+    requests: meter.left('requestsPerSecond'),
+    produceBytes: meter.left('produceBytesPerSecond'),
+    readBytes: meter.left('readBytesPerSecond'),
+    streams: meter.left('streams'),
+    partitions: partitions && Math.max(0, partitions - ports.access.partitionsCreatedBy(principal)),
+  }
+}

@@ -30,6 +30,14 @@ const keySchema = z
     expiresAt: time('When the key expires.').optional(),
   })
   .openapi('Key')
+const usedKeySchema = z
+  .object({
+    ...keySchema.shape,
+    lastUsedAt: time(
+      'When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.',
+    ).optional(),
+  })
+  .openapi('KeyDetails')
 const changedKeySchema = z.object({ ...keySchema.shape, brokersBehind }).openapi('ChangedKey')
 const createdKeySchema = z
   .object({ ...changedKeySchema.shape, key: z.string().describe('The secret. It is shown only this once.') })
@@ -86,6 +94,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
         { ...spec, limits, expiresAtMs },
         authorOf(c.env.principal),
       )
+      c.env.changes?.set('keyId', created.value.id)
       c.header('ETag', etagOf(created.value))
       return c.json({ key: created.text, ...changedKeyJson(created) }, 201)
     },
@@ -123,11 +132,12 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       tags: ['access'],
       access: 'admin',
       summary: 'Show a key, without its secret',
-      description: 'Returns the view of the responding broker.',
+      description:
+        '`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker.',
       request: { params: keyParams },
-      responses: { 200: jsonResponse('The key.', keySchema, etagHeaders), ...problems('not-found') },
+      responses: { 200: jsonResponse('The key.', usedKeySchema, etagHeaders), ...problems('not-found') },
     },
-    handle: (c) => {
+    handle: async (c) => {
       const { key: id } = c.req.valid('param')
       const key = c.env.ports.access.key(id)
       if (key === undefined)
@@ -135,7 +145,11 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
           hint: 'List the keys with GET /v1/keys.',
         })
       c.header('ETag', etagOf(key))
-      return c.json(keyJson(key), 200)
+      const usedAtMs = await c.env.ports.access.lastUsedAtMs(id)
+      return c.json(
+        { ...keyJson(key), lastUsedAt: usedAtMs === undefined ? undefined : timeText(usedAtMs) },
+        200,
+      )
     },
   }),
   honoEndpoint({
@@ -193,6 +207,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { key: id } = c.req.valid('param')
       const ifRevision = requiredRevision(id, c.req.header('if-match'))
       const revoked = await c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal))
+      c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
       return c.json(changedKeyJson(revoked), 200)
     },
   }),

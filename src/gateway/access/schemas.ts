@@ -14,7 +14,7 @@ const LIMIT_TEXTS: Readonly<Record<keyof Limits, string>> = {
   produceBytesPerSecond: 'Produced bytes per second, at each broker.',
   readBytesPerSecond: 'Read bytes per second, at each broker.',
   streams: 'Open WebSockets, streams and ingests, at each broker.',
-  partitions: 'Partitions of all topics that the principal has created.',
+  partitions: 'Partitions that the principal has created, in all existing topics.',
 }
 
 function limitsShape<Value extends z.ZodType>(value: (limit: z.ZodNumber) => Value) {

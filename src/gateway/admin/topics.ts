@@ -82,6 +82,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         ...problems(
           ...INVALID_BODY,
           'topic-config-differs',
+          'too-many-partitions',
           'upgrade-unfinished',
           'invalid-config',
           'not-enough-brokers',
@@ -150,6 +151,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
           ...TOPIC_MISSING,
           ...INVALID_BODY,
           'etag-mismatch',
+          'too-many-partitions',
           'upgrade-unfinished',
           'invalid-config',
           'not-enough-brokers',

@@ -21,7 +21,11 @@ export type Route = RouteConfig & {
  * The single definition of an endpoint. Routing, the accepted query parameters, dispatch and the OpenAPI document all
  * derive from it.
  */
-export type Endpoint = { readonly route: Route } & (
+export type Endpoint = {
+  readonly route: Route
+  /** The limit on read bytes slows the response down instead of rejecting the request. */
+  readonly isStream?: true
+} & (
   | { readonly body?: undefined; readonly handle: Handler<HandlerInput> }
   | { readonly body: BodyKind; readonly handle: Handler<HandlerInput & { readonly body: Buffer }> }
 )

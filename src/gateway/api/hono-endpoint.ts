@@ -65,8 +65,11 @@ function createApp(route: Route, handle: Handler<Env>): OpenAPIHono<Env> {
   const [media] = Object.values(body?.content ?? {})
   const schema = media !== undefined && 'schema' in media ? media.schema : undefined
   const validated: Handler<Env> = (c, next) => {
-    if (c.env.body !== undefined && schema instanceof z.ZodObject)
-      c.req.addValidatedData('json', validateBody(schema, c.env.body, body?.required === true))
+    if (c.env.body !== undefined && schema instanceof z.ZodObject) {
+      const fields = validateBody(schema, c.env.body, body?.required === true)
+      c.req.addValidatedData('json', fields)
+      for (const [name, value] of Object.entries(fields)) c.env.changes?.set(name, value)
+    }
     return handle(c, next)
   }
   app.openapi({ ...route, request }, validated)

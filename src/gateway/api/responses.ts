@@ -12,7 +12,7 @@ const ALWAYS_CODES = [
   'origin-not-allowed',
 ] as const
 /** Errors of every operation that is not public. The document adds them, because it knows each route's `access`. */
-export const ACCESS_CODES = ['unauthenticated', 'token-expired', 'forbidden'] as const
+export const ACCESS_CODES = ['unauthenticated', 'token-expired', 'forbidden', 'rate-limited'] as const
 /** Errors of a struggling broker or connection. They are documented as the `default` response. */
 const RARE_CODES = [
   'request-timeout',

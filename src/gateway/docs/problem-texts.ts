@@ -102,6 +102,10 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
     'Another process joined the group under the same member name, and now owns its partitions.',
   'too-many-groups': 'A topic has at most 1,000 groups, and a shard at most 10,000. Groups never expire.',
   'too-many-members': 'An ordered group has at most 1,000 members.',
+  'too-many-partitions':
+    'The limit `partitions` counts the partitions that the caller has created or added, in all topics that still exist.',
+  'rate-limited':
+    'The credentials have a limit on requests, bytes or open streams at each broker. `limit` names the one that is used up.',
   'invalid-delivery':
     'The delivery is corrupt, or belongs to another group. That can be a deleted group with the same name.',
 }
@@ -280,5 +284,16 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
   'member-fenced': ['', MEMBER, "Another process joined the group 'billing' as 'a'."],
   'too-many-groups': ['-X PUT', GROUP, "The topic 'orders' already has 1000 groups."],
   'too-many-members': ['', MEMBER, "The group 'billing' already has 1000 members."],
+  'too-many-partitions': [
+    `-X PUT -H @key.header -d '{"partitions":8}'`,
+    '/v1/topics/orders',
+    'The request needs 8 new partitions, but the caller already has 15 of at most 20.',
+  ],
+  'rate-limited': [
+    '-H @key.header',
+    RECORDS,
+    "'shop' has reached its limit of 100 requests per second.",
+    { limit: 'requestsPerSecond', retryAfterMs: 10 },
+  ],
   'invalid-delivery': ['-X POST', `${GROUP}/next?done=17`, "'17' is not a delivery of the group 'mailer'."],
 }

@@ -1,7 +1,7 @@
 import type { z } from '@hono/zod-openapi'
 
 import { authorize } from '../../access/requirements.ts'
-import { configError } from '../../errors.ts'
+import { rejectInternalTopic, configError } from '../../errors.ts'
 import type { GroupConfig } from '../../types/group-settings.ts'
 import type { ChangeOf } from '../../types/settings.ts'
 import type { Topic } from '../../types/topic.ts'
@@ -250,6 +250,7 @@ async function checkedConfig(
   const field = 'deadLetterTopic'
   const name = config[field]
   if (typeof name === 'string') {
+    rejectInternalTopic(name)
     // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
     authorize(context.principal, 'read', { topic: topic.name })
     authorize(context.principal, 'produce', { topic: name })

@@ -68,6 +68,7 @@ const replayedHeaders = producedHeaders.extend({
 const APPEND_CODES = [
   ...PARTITION_MISSING,
   'producer-fenced',
+  'too-many-partitions',
   'sequence-gap',
   'topic-closed',
   'offset-mismatch',

@@ -195,6 +195,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         ...problems(...PARTITION_MISSING, ...READ_CODES),
       },
     },
+    isStream: true,
     handle: handleStream,
   },
   {
@@ -239,6 +240,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         ...problems(...PARTITION_MISSING, ...READ_CODES),
       },
     },
+    isStream: true,
     handle: handleEvents,
   },
 ]

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
+import type { Meter } from '../../limits/meter.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
@@ -13,6 +14,7 @@ import type { Query } from '../server/request.ts'
 /** Encoding pauses while this many bytes are waiting to be sent. */
 const WAITING_BYTES_MAX = 1024 * 1024
 const HEARTBEAT_MS = 15_000
+const READ = 'readBytesPerSecond'
 
 export interface StreamInput {
   readonly query: Query
@@ -48,14 +50,18 @@ export async function streamRecords(
   left?.addEventListener('abort', stop)
   if (left?.aborted === true || ended.aborted) stop()
   ended.addEventListener('abort', stop)
+  const { meter } = context
+  const isOver = (): boolean => response.destroyed || ended.aborted || left?.aborted === true
   const heartbeat = startHeartbeat(response, options)
   try {
     for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
+      for (let pause = meter.pause(READ); pause !== undefined && !isOver(); pause = meter.pause(READ))
+        await pause
       const readAtMs = performance.now()
       const turn = READER_SCHEDULER.enter(chunk.byteLength)
       if (turn !== undefined) await turn
-      if (response.destroyed || ended.aborted) break
-      await write(response, options.pieces(chunk), ended)
+      if (isOver()) break
+      await write(response, options.pieces(chunk), ended, meter)
       context.options.stages.fanOut(performance.now() - readAtMs)
       heartbeat.start()
     }
@@ -78,10 +84,12 @@ async function write(
   response: ServerResponse,
   pieces: Iterable<Buffer | string>,
   ended: AbortSignal,
+  meter: Meter,
 ): Promise<void> {
   response.cork()
   for (const piece of pieces) {
     response.write(piece)
+    meter.pay(READ, piece.length)
     if (response.writableLength < WAITING_BYTES_MAX) continue
     response.uncork()
     if (response.writableNeedDrain) await drained(response)

@@ -1,11 +1,12 @@
 import { authorOf } from '../../access/principal.ts'
 import { permits } from '../../access/requirements.ts'
-import { SynodError } from '../../errors.ts'
+import { rejectInternalTopic, SynodError } from '../../errors.ts'
 import { hashPartition } from '../../partitioner.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { TextOrBytes } from '../../types/record.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
 import type { LookupContext, RequestContext } from '../server/context.ts'
+import { auditError, auditSuccess } from '../server/request-audit.ts'
 
 /** Errors: 'invalid-parameter'. */
 export function checkTopicName(name: string): void {
@@ -57,21 +58,32 @@ export class TopicCreator {
   /** Errors: 'overloaded', and those of `findTopic` and `Topics.create`. */
   async findOrCreate(context: RequestContext, name: string): Promise<Topic> {
     const { ports, options, principal } = context
+    rejectInternalTopic(name)
     if (!options.autoCreateTopics || !permits(principal.grants, 'manage', { topic: name }))
       return findTopic(context, name)
     checkTopicName(name)
     return (await ports.topics.find(name)) ?? (await this.#create(context, name))
   }
 
-  #create({ ports, principal }: RequestContext, name: string): Promise<Topic> {
+  #create(context: RequestContext, name: string): Promise<Topic> {
     const pending = this.#creating.get(name)
     if (pending !== undefined) return pending
     if (this.#creating.size >= CREATING_MAX)
       return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
-    const created = ports.topics
-      .create(name, spec, authorOf(principal))
-      .then(({ topic }) => topic)
+    const audited = { ...context, path: `/v1/topics/${name}`, changes: new Map([['autoCreated', true]]) }
+    const created = context.ports.topics
+      .create(name, spec, authorOf(context.principal))
+      .then(
+        ({ topic, created: isNew }) => {
+          if (isNew) auditSuccess(audited, 'createTopic')
+          return topic
+        },
+        (error: unknown) => {
+          auditError(audited, 'createTopic', error)
+          throw error
+        },
+      )
       .finally(() => {
         invariant(this.#creating.delete(name), 'A pending creation is registered under its name.')
       })

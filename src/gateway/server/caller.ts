@@ -11,6 +11,7 @@ import type { Ports } from '../ports.ts'
 import type { Problem } from '../problem.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { clientCertificateOf } from './client-certificate.ts'
+import { withoutPort } from './client-address.ts'
 
 /**
  * What an operation asks of its caller: a requirement, or one of these:
@@ -141,8 +142,4 @@ export function withCredentialsHint(problem: Problem, { headers }: IncomingMessa
     ...problem,
     hint: problem.hint.replace('curl -X', 'curl -H "Authorization: Bearer $SYNOD_KEY" -X'),
   }
-}
-
-function withoutPort(address: string): string {
-  return /^\[(.*)\]|^([\d.]+):\d+$/.exec(address)?.slice(1).join('') ?? address
 }

@@ -1,9 +1,12 @@
 import type { Principal } from '../../access/principal.ts'
+import type { Meter } from '../../limits/meter.ts'
+import type { UsageTable } from '../../limits/usage.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import type { ByteBudget } from './byte-budget.ts'
 import type { AccessRule } from './caller.ts'
 import type { LongRequests } from './long-requests.ts'
+import type { ClientAddresses } from './client-address.ts'
 
 /** State that all handlers of a gateway share. */
 export interface GatewayContext {
@@ -16,6 +19,8 @@ export interface GatewayContext {
   /** Memory for ingest lines. */
   readonly ingests: ByteBudget
   readonly longRequests: LongRequests
+  readonly addresses: ClientAddresses
+  readonly usage: UsageTable
 }
 
 /**
@@ -36,6 +41,11 @@ export interface RequestContext extends GatewayContext {
   readonly params: readonly string[]
   /** The Host header, for commands in hints. */
   readonly host: string
+  /** The client's IP address. See `ClientAddresses`. */
+  readonly address: string
+  readonly meter: Meter
+  /** Present if the request is a change. The audit log records what the handler adds. */
+  readonly changes?: Map<string, unknown> | undefined
 }
 
 /** What it takes to look a topic up on behalf of a caller. */

@@ -2,6 +2,7 @@ import type { ServerResponse } from 'node:http'
 
 import type { Key } from '../../access/keys.ts'
 import type { Principal } from '../../access/principal.ts'
+import type { Meter } from '../../limits/meter.ts'
 import type { Ports } from '../ports.ts'
 import { draining } from '../problem.ts'
 import { checkRule, type Admitted } from './caller.ts'
@@ -13,6 +14,8 @@ const EXPIRING_MS = 60_000
 export interface LongRequest {
   /** Streams count against the principal's limit `streams`. Polls do not. */
   readonly kind: 'stream' | 'poll'
+  /** It gets the current limits. */
+  readonly meter: Meter
   /** Receives the current rights, at the start and after a change. It throws if they do not suffice. */
   check(principal: Principal): void
   /** The request has lost its right. From this call on, it must neither send nor accept a record. */
@@ -23,6 +26,7 @@ export interface LongRequest {
 interface Entry {
   principal: Principal
   warnAtMs: number
+  readonly closeStream: (() => void) | undefined
 }
 
 /** The long requests of one principal. All tokens of a key share its group. */
@@ -30,7 +34,6 @@ interface Group {
   /** The key as of the latest check. Undefined for principals without a key. */
   key: Key | undefined
   readonly entries: Map<LongRequest, Entry>
-  streamCount: number
 }
 
 /**
@@ -53,31 +56,34 @@ export class LongRequests {
     return this.#changeCount
   }
 
-  streamCount(principalId: string): number {
-    return this.#groups.get(principalId)?.streamCount ?? 0
-  }
-
   /**
    * Checks the request again, because its caller may have been identified a while ago, and then watches it. Returns a
-   * function that stops watching. Errors: those of `Access.resolve` and `request.check`.
+   * function that stops watching. Errors: 'rate-limited', and those of `Access.resolve` and `request.check`.
    */
   add(identified: Principal, request: LongRequest): () => void {
     this.#subscribe()
     const principal = this.#ports.access.resolve(identified.identity)
-    request.check(principal)
+    request.meter.principal = principal
+    const closeStream = request.kind === 'stream' ? request.meter.openStream() : undefined
+    try {
+      request.check(principal)
+    } catch (error) {
+      closeStream?.()
+      throw error
+    }
     const { id } = principal
     let group = this.#groups.get(id)
     if (group === undefined)
-      this.#groups.set(id, (group = { key: this.#keyOf(principal), entries: new Map(), streamCount: 0 }))
-    group.entries.set(request, { principal, warnAtMs: warnAtMsOf(principal) })
-    if (request.kind === 'stream') group.streamCount++
+      this.#groups.set(id, (group = { key: this.#keyOf(principal), entries: new Map() }))
+    group.entries.set(request, { principal, warnAtMs: warnAtMsOf(principal), closeStream })
     return () => this.#remove(id, request)
   }
 
   /** Ends the requests whose credentials have expired, and warns the next ones. */
   sweep(): void {
     const nowMs = Date.now()
-    for (const { entries } of this.#groups.values())
+    for (const { key, entries } of this.#groups.values()) {
+      if (key !== undefined) this.#ports.access.noteUse(key.id)
       for (const [request, entry] of entries) {
         const inMs = (entry.principal.expiresAtMs ?? Infinity) - nowMs
         if (inMs <= 0) this.#check(request, entry)
@@ -86,6 +92,7 @@ export class LongRequests {
           request.expiring?.(inMs)
         }
       }
+    }
   }
 
   close(): void {
@@ -113,6 +120,7 @@ export class LongRequests {
     try {
       entry.principal = this.#ports.access.resolve(before.identity)
       if (entry.principal.expiresAtMs !== before.expiresAtMs) entry.warnAtMs = warnAtMsOf(entry.principal)
+      request.meter.principal = entry.principal
       request.check(entry.principal)
     } catch (error) {
       this.#remove(before.id, request)
@@ -122,8 +130,8 @@ export class LongRequests {
 
   #remove(id: string, request: LongRequest): void {
     const group = this.#groups.get(id)
+    group?.entries.get(request)?.closeStream?.()
     if (group?.entries.delete(request) !== true) return
-    if (request.kind === 'stream') group.streamCount--
     if (group.entries.size === 0) this.#groups.delete(id)
   }
 
@@ -139,10 +147,14 @@ function warnAtMsOf({ expiresAtMs }: Principal): number {
 
 /**
  * Watches an HTTP request until its response closes. The signal aborts when the caller loses its right or the gateway
- * closes, and its reason is the error for the client. Errors: 'unauthenticated', 'token-expired', 'forbidden'.
+ * closes, and its reason is the error for the client. Errors: 'unauthenticated', 'token-expired', 'forbidden', 'rate-limited'.
  */
 export function watchRequest(
-  context: Admitted & { readonly longRequests: LongRequests; readonly closing: AbortSignal },
+  context: Admitted & {
+    readonly longRequests: LongRequests
+    readonly closing: AbortSignal
+    readonly meter: Meter
+  },
   response: ServerResponse,
   kind: LongRequest['kind'],
 ): AbortSignal {
@@ -154,6 +166,7 @@ export function watchRequest(
   if (response.destroyed) return ended.signal
   const remove = longRequests.add(context.principal, {
     kind,
+    meter: context.meter,
     check: (principal) => checkRule(principal, rule, { topic: params[0], group: params[1] }),
     end: (error) => ended.abort(error),
   })

@@ -63,7 +63,7 @@ export function sendJson(
 
 /**
  * Sends a problem. If the request body is still arriving, it is discarded before the connection closes: closing with
- * unread bytes resets the connection, and the client would lose the response. After a 503 the connection stays open if
+ * unread bytes resets the connection, and the client would lose the response. After a 503 or 429 the connection stays open if
  * possible, because reconnects would add to the overload.
  */
 export function sendProblem(
@@ -92,7 +92,11 @@ function staysOpen(
   { status }: Problem,
   { lingerBytesMax }: GatewayOptions,
 ): boolean {
-  return status === 503 && Number(headers['content-length']) <= lingerBytesMax && headers.expect === undefined
+  return (
+    (status === 503 || status === 429) &&
+    Number(headers['content-length']) <= lingerBytesMax &&
+    headers.expect === undefined
+  )
 }
 
 /** Ends the response after discarding the request body. Closes the connection if the body exceeds the limits. */

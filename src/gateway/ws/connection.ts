@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
+import type { Meter } from '../../limits/meter.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { ByteBudget } from '../server/byte-budget.ts'
 import { STALL_MS_MAX } from '../options.ts'
@@ -30,6 +31,7 @@ type Message = readonly [data: Buffer, isBinary: boolean]
 export class WebSocketConnection {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
+  readonly #meter: Meter | undefined
   readonly #drain: DrainMonitor
   #isCorked = false
   #isGivenUp = false
@@ -50,7 +52,8 @@ export class WebSocketConnection {
   #held: Message[] | undefined
   #countInput: ((chunk: Buffer) => void) | undefined
 
-  constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number) {
+  constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number, meter?: Meter) {
+    this.#meter = meter
     this.#webSocket = webSocket
     this.#socket = socket
     this.#drain = new DrainMonitor(socket)
@@ -95,6 +98,17 @@ export class WebSocketConnection {
       if (onFlushed !== undefined && index === frames.length - 1) this.#socket.write(frame, onFlushed)
       else this.#socket.write(frame)
     }
+  }
+
+  /** Like `write`, for frames that count as read bytes. Wait for `recordRoom` first. */
+  writeRecords(frames: readonly Buffer[], onFlushed?: () => void): void {
+    for (const frame of frames) this.#meter?.pay('readBytesPerSecond', frame.length)
+    this.write(frames, onFlushed)
+  }
+
+  /** Like `room`, and also waits for the caller's limit on read bytes. Ask again when the promise has resolved. */
+  recordRoom(): Promise<void> | undefined {
+    return this.room() ?? this.#meter?.pause('readBytesPerSecond')
   }
 
   /** Writes a heartbeat unless there is a backlog. */
@@ -169,7 +183,8 @@ export class WebSocketConnection {
     const hasSent = this.#drain.moved(this.#keepaliveBytes)
     this.#bytesRead = this.#socket.bytesRead
     const wasPaused = this.#pauses.check(nowMs) > 0
-    if (hasHeard || hasSent || wasPaused) this.#aliveAtMs = nowMs
+    // While messages are held, the broker cannot hear the client.
+    if (hasHeard || hasSent || wasPaused || this.#held !== undefined) this.#aliveAtMs = nowMs
     if (this.#isGivenUp) return this.#webSocket.terminate()
     // A ping queues behind all buffered data, including the kernel's, so a backlog delays the pong.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten

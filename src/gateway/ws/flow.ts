@@ -89,7 +89,7 @@ export class Flow {
     if (scheduled !== undefined) await scheduled
     const waitedMs = performance.now() - readAtMs
     // A drain wakes all flows of the connection, and an earlier one may fill the buffer again.
-    for (let room = connection.room(); room !== undefined; room = connection.room()) {
+    for (let room = connection.recordRoom(); room !== undefined; room = connection.recordRoom()) {
       if (this.#isStopped || !connection.isOpen) return false
       await room
     }
@@ -97,11 +97,11 @@ export class Flow {
     // Time spent waiting for the client does not count as fan-out time.
     const hasRoomAtMs = performance.now()
     if (this.#credit === undefined) {
-      connection.write(encode(chunk))
+      connection.writeRecords(encode(chunk))
     } else {
       this.#credit = spent(this.#credit, sizesOf(chunk))
       this.#inFlightCount++
-      connection.write(encode(chunk), () => {
+      connection.writeRecords(encode(chunk), () => {
         this.#inFlightCount--
         if (this.#inFlightCount === 0) this.#wakeUp()
       })

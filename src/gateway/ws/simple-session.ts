@@ -1,5 +1,5 @@
-import type { Principal } from '../../access/principal.ts'
 import { authorize } from '../../access/requirements.ts'
+import type { Meter } from '../../limits/meter.ts'
 import type { Problem } from '../problem.ts'
 import type { Need } from '../server/caller.ts'
 import type { LongRequests } from '../server/long-requests.ts'
@@ -20,7 +20,7 @@ export interface SimpleSessionOptions {
   readonly openFeed: (connection: WebSocketConnection, onFailed: (error: unknown) => void) => SimpleFeed
   readonly describe: (error: unknown) => Problem
   readonly longRequests: LongRequests
-  readonly principal: Principal
+  readonly meter: Meter
   readonly need: Need
 }
 
@@ -75,10 +75,11 @@ export class SimpleSession implements ServedSocket {
   }
 
   #start(): (() => void) | undefined {
-    const { longRequests, principal, need } = this.#options
+    const { longRequests, meter, need } = this.#options
     try {
-      const unwatch = longRequests.add(principal, {
+      const unwatch = longRequests.add(meter.principal, {
         kind: 'stream',
+        meter,
         check: (current) => authorize(current, need.requirement, need.target),
         end: (error) => {
           this.#fail(error)

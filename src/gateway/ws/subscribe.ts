@@ -2,8 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { WebSocketServer } from 'ws'
-import type { Principal } from '../../access/principal.ts'
+import { UNKNOWN_CALLER } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
+import { Meter } from '../../limits/meter.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
 import { admit, rejectCredentialsInUrl, RequestCaller } from '../server/caller.ts'
@@ -11,6 +12,7 @@ import type { OriginGuard } from '../server/cors.ts'
 import { endWithResponse } from '../server/http-connection.ts'
 import { withResourceMetadata } from '../server/protected-resource.ts'
 import { parseQuery } from '../server/request.ts'
+import { auditError, auditSecretUse, type AuditContext } from '../server/request-audit.ts'
 import { TEXT_CODEC } from './session/session-json.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
@@ -45,6 +47,10 @@ interface Handshake {
   readonly head: Buffer
   readonly headers: Readonly<Record<string, string>>
   readonly requestId: string
+  readonly path: string
+  readonly address: string
+  /** Its principal is the caller, once that is known. */
+  readonly meter: Meter
   readonly describe: (error: unknown) => Problem
 }
 
@@ -93,7 +99,9 @@ export class UpgradeHandler {
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', destroySocket)
     const requestId = this.#dependencies.newRequestId()
-    const { ports, options } = this.#dependencies.sessions.gateway
+    const { ports, options, addresses, usage } = this.#dependencies.sessions.gateway
+    const path = (request.url ?? '/').split('?', 1)[0] ?? '/'
+    const address = addresses.of(request)
     const broker = String(ports.cluster.broker)
     const handshake: Handshake = {
       request,
@@ -101,12 +109,20 @@ export class UpgradeHandler {
       head,
       requestId,
       headers: { 'Synod-Broker': broker, 'Cache-Control': 'no-store', 'Request-Id': requestId },
-      describe: this.#describer(requestId, (request.url ?? '/').split('?', 1)[0] ?? '/'),
+      path,
+      address,
+      meter: new Meter(usage, UNKNOWN_CALLER, address),
+      describe: this.#describer(requestId, path),
     }
     try {
-      const prepared = await this.#withTimeout(() => this.#prepare(request))
+      const prepared = await this.#withTimeout(() => this.#prepare(handshake))
       this.#accept(handshake, prepared)
     } catch (error) {
+      auditError(
+        this.#auditContext(handshake),
+        path === SESSION_PATH ? 'openSession' : 'subscribeTopic',
+        error,
+      )
       const response =
         error instanceof LeaderRedirect
           ? { status: 307, headers: { ...handshake.headers, Location: error.location }, body: '' }
@@ -146,14 +162,19 @@ export class UpgradeHandler {
   }
 
   /** Runs all checks before the 101 response, cheapest first. */
-  async #prepare(request: IncomingMessage): Promise<Prepared> {
+  async #prepare(handshake: Handshake): Promise<Prepared> {
+    const { request, path, meter } = handshake
     this.#dependencies.origins.checkOrigin(request)
     checkHandshake(request)
-    const isSession = (request.url ?? '/').split('?', 1)[0] === SESSION_PATH
+    const isSession = path === SESSION_PATH
     const { gateway } = this.#dependencies.sessions
     rejectCredentialsInUrl(request)
     const need = isSession ? undefined : needOfSubscription(request)
     const principal = await admit(gateway.ports, request, need?.requirement ?? 'anyone', need?.target ?? {})
+    meter.principal = principal
+    meter.checkStreams()
+    meter.admitRequest()
+    if (!isSession) auditSecretUse(this.#auditContext(handshake), 'subscribeTopic')
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), ['ticket'])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
@@ -165,18 +186,28 @@ export class UpgradeHandler {
         { hint: 'Subscribe on another broker: GET /v1/brokers lists them.' },
       )
     }
-    if (address === undefined || need === undefined) return this.#sessionOf(request, principal)
+    if (address === undefined || need === undefined) return this.#sessionOf(handshake)
     const openFeed = await prepareSubscription(gateway, address, principal, this.#timers)
     return {
       webSockets: this.#simple,
       open: (connection, { describe }) =>
-        new SimpleSession(connection, { openFeed, describe, longRequests, principal, need }),
+        new SimpleSession(connection, { openFeed, describe, longRequests, meter, need }),
     }
   }
 
-  #sessionOf(request: IncomingMessage, principal: Principal): Prepared {
+  #auditContext({ requestId, path, address, meter }: Handshake): AuditContext {
+    return {
+      ports: this.#dependencies.sessions.gateway.ports,
+      principal: meter.principal,
+      requestId,
+      path,
+      address,
+    }
+  }
+
+  #sessionOf({ request, address, meter }: Handshake): Prepared {
     const { unauthenticatedSessionsMax: max } = this.#dependencies.sessions.gateway.options
-    if (needsAuth(principal) && this.#unauthenticated.size >= max)
+    if (needsAuth(meter.principal) && this.#unauthenticated.size >= max)
       throw new SynodError('overloaded', `${max} sessions are already waiting for their \`auth\` frame.`, {
         hint: 'Try again shortly, or send a ticket or an Authorization header with the handshake.',
       })
@@ -193,7 +224,8 @@ export class UpgradeHandler {
           timers: this.#timers,
           requestId,
           host,
-          principal,
+          address,
+          meter,
           caller: { authorization: undefined, isRelayed, isPrivate },
           waiting: this.#unauthenticated,
         }),
@@ -232,7 +264,12 @@ export class UpgradeHandler {
     }
     webSockets.once('headers', addHeaders)
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
-      const connection = new WebSocketConnection(webSocket, socket as Socket, this.#timers.nowMs())
+      const connection = new WebSocketConnection(
+        webSocket,
+        socket as Socket,
+        this.#timers.nowMs(),
+        handshake.meter,
+      )
       this.#add(prepared.open(connection, handshake))
     })
     webSockets.off('headers', addHeaders)

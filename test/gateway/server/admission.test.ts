@@ -2,37 +2,37 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/config/memory.ts'
-import { Admission } from '../../../src/gateway/server/byte-budget.ts'
+import { Admission } from '../../../src/gateway/server/admission.ts'
 
 const OVERLOADED = { code: 'overloaded', retryAfterMs: 1_000 }
 
 test('reaching the limit reduces it to a quarter for five seconds', () => {
   let nowMs = 0
   const admission = new Admission(100, () => nowMs)
-  const leave = admission.enter(80)
-  assert.throws(() => admission.check(21), OVERLOADED)
+  const leave = admission.enter('a', 80)
+  assert.throws(() => admission.check('a', 21), OVERLOADED)
   leave()
-  const leaveSmall = admission.enter(20)
-  admission.check(5)
-  assert.throws(() => admission.check(6), OVERLOADED)
+  const leaveSmall = admission.enter('a', 20)
+  admission.check('a', 5)
+  assert.throws(() => admission.check('a', 6), OVERLOADED)
   nowMs = 4_999
-  assert.throws(() => admission.check(6), OVERLOADED)
+  assert.throws(() => admission.check('a', 6), OVERLOADED)
   nowMs = 5_000
-  admission.check(80)
+  admission.check('a', 80)
   leaveSmall()
 })
 
 test('a produce that is larger than the bound is stored alone', () => {
   const admission = new Admission(100, () => 0)
-  const leave = admission.enter(500)
-  assert.throws(() => admission.check(1), OVERLOADED)
+  const leave = admission.enter('a', 500)
+  assert.throws(() => admission.check('a', 1), OVERLOADED)
   leave()
-  admission.enter(500)()
+  admission.enter('a', 500)()
 })
 
 test('reports whether at most one write is in progress', () => {
   const admission = new Admission(100, () => 0)
-  const leaves = [admission.enter(0), admission.enter(0)]
+  const leaves = [admission.enter('a', 0), admission.enter('a', 0)]
   assert.equal(admission.isIdle, false)
   leaves.pop()!()
   assert.equal(admission.isIdle, true)
@@ -41,9 +41,42 @@ test('reports whether at most one write is in progress', () => {
 test('a large batch fits among small ones with minimal memory, and its rejection does not affect them', () => {
   const { storingBytesMax } = memoryShares(MEMORY_BYTES_MIN)
   const admission = new Admission(storingBytesMax, () => 0)
-  for (let small = 0; small < 32; small++) admission.enter(64 * 1024)
-  const leave = admission.enter(4 * 1024 * 1024)
-  assert.throws(() => admission.check(4 * 1024 * 1024), OVERLOADED)
+  for (let small = 0; small < 32; small++) admission.enter('a', 64 * 1024)
+  const leave = admission.enter('a', 4 * 1024 * 1024)
+  assert.throws(() => admission.check('a', 4 * 1024 * 1024), OVERLOADED)
   leave()
-  admission.check(1024 * 1024)
+  admission.check('a', 1024 * 1024)
+})
+
+/** Fills the queue until the caller is rejected, and returns how many bytes it got. */
+function flood(admission: Admission, caller: string, leaves: (() => void)[] = []): number {
+  for (let bytes = 0; ; bytes++) {
+    try {
+      leaves.push(admission.enter(caller, 1))
+    } catch {
+      return bytes
+    }
+  }
+}
+
+test('a single caller gets the whole limit, and each flood leaves room for the next caller', () => {
+  const admission = new Admission(900, () => 0)
+  const shares = ['a', 'b', 'c', 'd'].map((caller) => flood(admission, caller))
+  assert.deepEqual(shares, [900, 300, 100, 33])
+})
+
+test('any number of callers stay below 1.5 times the limit', () => {
+  const admission = new Admission(900, () => 0)
+  let total = 0
+  for (let caller = 0; caller < 2_000; caller++) total += flood(admission, String(caller))
+  assert.ok(total <= 1_350, String(total))
+})
+
+test('only the caller that floods gets the reduced limit', () => {
+  const admission = new Admission(900, () => 0)
+  const leaves: (() => void)[] = []
+  flood(admission, 'greedy', leaves)
+  for (const leave of leaves) leave()
+  assert.equal(flood(admission, 'greedy'), 225)
+  assert.equal(flood(admission, 'modest'), 750)
 })

@@ -60,8 +60,12 @@ class FakeConnection {
     return this.#hasRoom
   }
 
-  write(_frames: readonly Buffer[], onFlushed?: () => void): void {
+  writeRecords(_frames: readonly Buffer[], onFlushed?: () => void): void {
     if (onFlushed !== undefined) this.#onFlushed.push(onFlushed)
+  }
+
+  recordRoom(): Promise<void> | undefined {
+    return this.room()
   }
 
   room(): Promise<void> | undefined {

@@ -5,8 +5,8 @@ import type { Timers } from '../../../time/clock.ts'
 import type { RequestContext } from '../../server/context.ts'
 
 /**
- * Reads the body of an ingest with backpressure. Reading pauses while the shared ingest budget is exhausted or the
- * client does not read its receipts.
+ * Reads the body of an ingest with backpressure. Reading pauses while the shared ingest budget is exhausted, the
+ * client does not read its receipts, or the caller has used up its limit.
  */
 export class Inflow {
   /** From `watchRequest`. */
@@ -21,6 +21,7 @@ export class Inflow {
   /** When the wait for the current line or chunk began. */
   #stuckSinceMs: number | undefined
   #isOver = false
+  #pause: Promise<void> | undefined
   #resolve: (() => void) | undefined
   readonly #wake = (): void => this.wake()
 
@@ -50,7 +51,7 @@ export class Inflow {
    * Errors: 'request-timeout' if a line does not end in time, 'overloaded' if the budget stays exhausted.
    */
   next(state: { readonly isFull: boolean; readonly heldBytes: number }): Buffer | 'none' | 'end' {
-    if (state.isFull || this.#response.writableNeedDrain) {
+    if (state.isFull || this.#response.writableNeedDrain || this.#isSlowed()) {
       // Time spent under backpressure does not count against a line.
       this.#stuckSinceMs = undefined
       return 'none'
@@ -73,6 +74,7 @@ export class Inflow {
     }
     this.#chunk = undefined
     this.#takenBytes += chunk.byteLength
+    this.#context.meter.pay('produceBytesPerSecond', chunk.byteLength)
     if (state.heldBytes === 0 || chunk.includes(0x0a)) this.#stuckSinceMs = undefined
     return chunk
   }
@@ -106,6 +108,16 @@ export class Inflow {
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
     this.ended.removeEventListener('abort', this.#wake)
+  }
+
+  /** Whether the caller has used up its limit on produced bytes. The end of the body need not wait for that. */
+  #isSlowed(): boolean {
+    if (this.#request.complete && this.#request.readableLength === 0) return false
+    this.#pause ??= this.#context.meter.pause('produceBytesPerSecond')?.then(() => {
+      this.#pause = undefined
+      this.wake()
+    })
+    return this.#pause !== undefined
   }
 
   #checkTime(code: 'request-timeout' | 'overloaded', detail: string): void {

@@ -60,7 +60,7 @@ export class Outbox {
     while (this.isOpen) {
       const records = Math.min(this.#credit.records, UNACKED_RECORDS_MAX - this.#unackedCount)
       const { bytes } = this.#credit
-      const room = connection.room()
+      const room = connection.recordRoom()
       if (room !== undefined) await room
       else if (records > 0 && bytes > 0 && !isBlocked() && isReady()) return { records, bytes }
       else await new Promise<void>((resolve) => (this.#wake = resolve))
@@ -74,7 +74,7 @@ export class Outbox {
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#credit = { records: this.#credit.records - records.length, bytes: this.#credit.bytes - bytes }
     for (const slice of frameSizedSlices(records, isAutoAck ? output.recordsPerPing : Infinity)) {
-      connection.write(output.encode(slice, lease))
+      connection.writeRecords(output.encode(slice, lease))
       if (isAutoAck) this.#ackOnReceipt(slice.map(idOf), lease)
     }
   }

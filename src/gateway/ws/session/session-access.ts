@@ -2,6 +2,7 @@ import type { Caller } from '../../../access/authenticator.ts'
 import { ANONYMOUS, type Principal } from '../../../access/principal.ts'
 import { refusal } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
+import type { Meter } from '../../../limits/meter.ts'
 import type { Timer, Timers } from '../../../time/clock.ts'
 import type { GatewayContext } from '../../server/context.ts'
 import { CLOSE_CODE, closeCodeOf } from '../close-code.ts'
@@ -22,8 +23,8 @@ export interface SessionAccessOptions {
   readonly gateway: GatewayContext
   readonly connection: WebSocketConnection
   readonly timers: Timers
-  /** The caller of the handshake. */
-  readonly principal: Principal
+  /** It starts with the caller of the handshake. */
+  readonly meter: Meter
   /** The facts of the connection, for the credentials of `auth` frames. */
   readonly caller: Caller
   /** The broker's sessions that have not authenticated yet. */
@@ -49,7 +50,7 @@ export class SessionAccess {
 
   constructor(options: SessionAccessOptions) {
     this.#options = options
-    this.#principal = options.principal
+    this.#principal = options.meter.principal
   }
 
   /** Always current: the broker updates it while it applies a change. */
@@ -139,6 +140,7 @@ export class SessionAccess {
     const { gateway, connection, waiting, send, onChanged, onAdmitted } = this.#options
     const unwatch = gateway.longRequests.add(principal, {
       kind: 'stream',
+      meter: this.#options.meter,
       check: (current) => {
         if (needsAuth(current)) throw refusal(current, [])
         this.#principal = current

@@ -2,6 +2,7 @@ import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { toProblem } from '../../problem.ts'
 import type { RequestContext } from '../../server/context.ts'
+import { auditError, auditSecretUse } from '../../server/request-audit.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
@@ -11,6 +12,7 @@ import { needOf } from './frame-access.ts'
 import { SessionAccess, type SessionAccessOptions } from './session-access.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrame, ServerFrame } from './session-frames.ts'
+import { paceSession } from './session-pace.ts'
 import { SessionProduces, type SessionParts } from './session-produces.ts'
 import { SUBPROTOCOLS } from './session-protocol.ts'
 import { SUBSCRIPTIONS_MAX, SubscriptionTable } from './subscription-table.ts'
@@ -20,7 +22,7 @@ import type { UnfinishedMessage } from '../unfinished-message.ts'
 export const SESSION_PATH = '/v1/ws'
 const HEARTBEAT_MS = 15_000
 
-export interface SessionOptions extends Pick<SessionAccessOptions, 'principal' | 'caller' | 'waiting'> {
+export interface SessionOptions extends Pick<SessionAccessOptions, 'meter' | 'caller' | 'waiting'> {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   /** The client offered only unsupported subprotocols. It gets an error as a text frame. */
@@ -29,6 +31,7 @@ export interface SessionOptions extends Pick<SessionAccessOptions, 'principal' |
   /** Identifies the session in `welcome` and in the broker's log. */
   readonly requestId: string
   readonly host: string
+  readonly address: string
 }
 
 /** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
@@ -47,17 +50,23 @@ export class Session implements ServedSocket {
     this.#connection = connection
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, timers, principal, caller, waiting } = options
+    const { parts, codec, timers, meter, caller, waiting } = options
     this.#access = new SessionAccess({
       gateway: parts.gateway,
       connection,
       timers,
-      principal,
+      meter,
       caller,
       waiting,
       send: (frame) => this.#send(frame),
-      sendError: (error, about) => this.#sendError(error, about),
-      onAdmitted: () => this.#sendWelcome(),
+      sendError: (error, about) => {
+        auditError(this.#context(), 'frame:auth', error)
+        this.#sendError(error, about)
+      },
+      onAdmitted: () => {
+        auditSecretUse(this.#context(), 'openSession')
+        this.#sendWelcome()
+      },
       onChanged: (current) => this.#subscriptions.authorize(current),
       onLost: (error, code, id) => this.#lockOut(error, { id }, code),
     })
@@ -130,8 +139,8 @@ export class Session implements ServedSocket {
   #context(): RequestContext {
     const { principal } = this.#access
     if (this.#latestContext?.principal === principal) return this.#latestContext
-    const { parts, requestId, host } = this.#options
-    const request = { requestId, path: SESSION_PATH, search: '', params: [], host, principal }
+    const { parts, requestId, host, address, meter } = this.#options
+    const request = { requestId, path: SESSION_PATH, search: '', params: [], host, address, principal, meter }
     return (this.#latestContext = { ...parts.gateway, ...request, rule: 'anyone' })
   }
 
@@ -200,10 +209,13 @@ export class Session implements ServedSocket {
   }
 
   #handle(frame: ClientFrame, data: Buffer): void {
+    paceSession(this.#connection, this.#options.meter, frame.type, data.length)
     const need = needOf(frame)
     try {
       if (need !== undefined) authorize(this.#access.principal, need.requirement, need.target)
     } catch (error) {
+      const path = `/v1/topics/${need?.target.topic}`
+      auditError({ ...this.#context(), path }, `frame:${frame.type}`, error)
       // With a sid, the error would end a running subscription that happens to have the same one.
       const isNew = frame.type === 'subscribe' && !this.#subscriptions.has(frame.sid)
       return this.#sendError(error, { id: idOf(frame), sid: isNew ? frame.sid : undefined })
@@ -251,6 +263,7 @@ export class Session implements ServedSocket {
 
   /** Does not wait for the client's close frame, which a caller without rights may never send. */
   #lockOut(error: unknown, about: { readonly id: string | undefined }, code: number): void {
+    auditError(this.#context(), 'openSession', error)
     this.#fail(error, about, code)
     void this.#subscriptions.endAll('detach')
   }
