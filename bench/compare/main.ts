@@ -11,6 +11,7 @@ import { startCeiling } from './systems/ceiling.ts'
 import { startEtcd } from './systems/etcd.ts'
 import { startNats } from './systems/nats.ts'
 import { startSynod } from './systems/synod.ts'
+import { startSynodWithTls } from './systems/synod-tls.ts'
 import { syncsPer1000 } from './syncs.ts'
 import type { LoadResult, System, Work } from './system.ts'
 import { tableOf, type Round, type Rounds } from './table.ts'
@@ -21,7 +22,7 @@ const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise
   etcd: startEtcd,
 }
 const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
-  [--against CHECKOUT] [--warm-up SECONDS]
+  [--against CHECKOUT | --tls] [--warm-up SECONDS]
 Runs the same workloads on Synod and other systems in turn. See bench/README.md.`
 /**
  * Warm-up runs repeat until two in a row set no new record. V8 needs about 20 s to optimize hot code, and comparing a
@@ -39,6 +40,8 @@ interface Options {
   readonly syncs: boolean
   /** Another built checkout. It replaces the ceiling and the default peers. */
   readonly against: string | undefined
+  /** Compare with a cluster that has TLS and a key. It replaces the same systems. */
+  readonly tls: boolean
   /** A fixed warm-up per system and workload, in seconds. */
   readonly warmUp: number | undefined
 }
@@ -56,7 +59,8 @@ async function main(): Promise<number> {
     const bodies = new Bodies(folder)
     const synod = await startSynod(folder, bodies)
     systems.push(synod)
-    if (options.against === undefined) systems.push(await startCeiling(folder, bodies))
+    if (options.tls) systems.push(await startSynodWithTls(folder, bodies))
+    else if (options.against === undefined) systems.push(await startCeiling(folder, bodies))
     else {
       const other = await startSynod(
         join(folder, 'other'),
@@ -103,19 +107,20 @@ function readOptions(): Options | undefined {
       'warm-up': { type: 'string' },
       rounds: { type: 'string', default: '3' },
       seconds: { type: 'string', default: '4' },
+      tls: { type: 'boolean', default: false },
       syncs: { type: 'boolean', default: false },
     },
   })
   const names = positionals.length === 0 ? WORKLOADS.map(({ name }) => name) : positionals
   const workloads = WORKLOADS.filter(({ name }) => names.includes(name))
-  const { against, syncs } = values
-  const defaultPeers = against === undefined ? Object.keys(PEERS) : []
+  const { against, syncs, tls } = values
+  const defaultPeers = against === undefined && !tls ? Object.keys(PEERS) : []
   const peers = values.peers?.split(',').filter((name) => name !== '') ?? defaultPeers
   const warmUp = values['warm-up'] === undefined ? undefined : Number(values['warm-up'])
   const [rounds, seconds] = [Number(values.rounds), Number(values.seconds)]
   const isKnown = workloads.length === new Set(names).size && peers.every((name) => name in PEERS)
   const isCounted = [rounds, seconds, warmUp ?? 1].every((count) => Number.isInteger(count) && count > 0)
-  return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs, against, warmUp } : undefined
+  return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs, against, tls, warmUp } : undefined
 }
 
 /** Systems alternate within each round, so that changes in the machine's load affect all of them. */

@@ -1,6 +1,7 @@
 import type { UsageTable } from '../limits/usage.ts'
 import type { Metrics, Sample } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
+import type { BrokerId } from '../types/ids.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import type { Composition } from './composition.ts'
 import type { Engine } from './engine.ts'
@@ -40,6 +41,7 @@ export function describeMetrics(
     () => engine.time.correctionMs / 1000,
   )
   gauge('disk_free_bytes', 'Free space on the disk of the data folder.', () => disk.freeBytes ?? 0)
+  describeHeartbeats(metrics, engine)
   const { lanes } = transport.counters()
   for (const lane of Object.keys(lanes) as (keyof typeof lanes)[]) {
     const counts = () => transport.counters().lanes[lane]
@@ -77,4 +79,29 @@ export function describeAccessMetrics(metrics: Metrics, composition: Composition
     'Audit events that are missing from the audit topic.',
     () => audit.lostCount,
   )
+}
+
+/** Most bounds lie between the defaults of `heartbeatMs` and `suspectMs`. */
+const GAP_BUCKETS = [0.11, 0.125, 0.15, 0.175, 0.2, 0.25, 0.3, 0.4, 0.5, 0.75, 1, 2, 5]
+
+function describeHeartbeats(metrics: Metrics, { heartbeats, clock }: Engine): void {
+  const gaps = metrics.histogram(
+    'heartbeat_gap_seconds',
+    'Time between two heartbeats of a peer.',
+    GAP_BUCKETS,
+  )
+  const heardAtMs = new Map<BrokerId, number>()
+  heartbeats.events.on('heartbeat', (from, isNewProcess) => {
+    const [beforeMs, nowMs] = [heardAtMs.get(from), clock.nowMs()]
+    if (beforeMs !== undefined && !isNewProcess) gaps.observe((nowMs - beforeMs) / 1000)
+    heardAtMs.set(from, nowMs)
+  })
+  let suspicions = 0
+  let before = heartbeats.view
+  heartbeats.events.on('change', (view) => {
+    for (const [peer, { alive }] of view.peers)
+      if (!alive && before?.peers.get(peer)?.alive === true) suspicions++
+    before = view
+  })
+  metrics.counter('peer_suspicions_total', 'How often a live peer fell silent or stopped.', () => suspicions)
 }

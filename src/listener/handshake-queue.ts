@@ -13,6 +13,8 @@ export type HandshakeLimits = Readonly<typeof HANDSHAKE_LIMITS>
 export interface HandshakeQueueOptions<Connection> {
   readonly limits: HandshakeLimits
   start(connection: Connection): void
+  /** Whether the rest of the handshake is cheap for this process. It may then finish outside the limit. */
+  isAlmostDone(connection: Connection): boolean
   /** The queue has given up on the connection, and the callback must close it. */
   drop(connection: Connection): void
 }
@@ -23,9 +25,10 @@ export interface HandshakeQueueOptions<Connection> {
  */
 export class HandshakeQueue<Connection> {
   readonly #options: HandshakeQueueOptions<Connection>
-  /** Each map holds the time at which a connection entered it, oldest first. */
+  /** Each map holds the time at which a connection began to wait or to run, oldest first. */
   readonly #waiting = new Map<Connection, number>()
   readonly #running = new Map<Connection, number>()
+  readonly #finishing = new Map<Connection, number>()
   #isScheduled = false
   #timer: NodeJS.Timeout | undefined
 
@@ -40,7 +43,7 @@ export class HandshakeQueue<Connection> {
 
   /** Call it when a handshake has completed or a connection has closed. Returns false for an unknown connection. */
   remove(connection: Connection): boolean {
-    const isKnown = this.#running.delete(connection) || this.#waiting.delete(connection)
+    const isKnown = [this.#running, this.#finishing, this.#waiting].some((each) => each.delete(connection))
     if (isKnown) this.#schedule()
     return isKnown
   }
@@ -55,27 +58,46 @@ export class HandshakeQueue<Connection> {
   }
 
   #step(): void {
-    const { runningMax, graceMs, timeoutMs, waitMsMax } = this.#options.limits
+    const { graceMs, timeoutMs, waitMsMax } = this.#options.limits
     clearTimeout(this.#timer)
-    while (this.#dropOldest(this.#running, timeoutMs) || this.#dropOldest(this.#waiting, waitMsMax));
+    this.#dropOlder(this.#waiting, waitMsMax)
+    this.#dropOlder(this.#running, timeoutMs)
+    this.#dropOlder(this.#finishing, timeoutMs)
     const [next] = this.#waiting.keys()
-    if (next !== undefined && (this.#running.size < runningMax || this.#dropOldest(this.#running, graceMs))) {
+    if (next !== undefined && this.#makeRoom()) {
       this.#waiting.delete(next)
       this.#running.set(next, performance.now())
       this.#options.start(next)
       return this.#schedule()
     }
-    const [oldestAtMs] = this.#running.values()
-    if (oldestAtMs === undefined) return
-    const dueAtMs = oldestAtMs + (next === undefined ? timeoutMs : graceMs)
-    this.#timer = setTimeout(() => this.#schedule(), dueAtMs - performance.now()).unref()
+    const [runningAtMs = Infinity] = this.#running.values()
+    const [finishingAtMs = Infinity] = this.#finishing.values()
+    const dueAtMs = Math.min(
+      runningAtMs + (next === undefined ? timeoutMs : graceMs),
+      finishingAtMs + timeoutMs,
+    )
+    if (dueAtMs < Infinity)
+      this.#timer = setTimeout(() => this.#schedule(), Math.max(1, dueAtMs - performance.now())).unref()
   }
 
-  #dropOldest(connections: Map<Connection, number>, ageMsMin: number): boolean {
-    const [oldest] = connections
-    if (oldest === undefined || performance.now() - oldest[1] < ageMsMin) return false
-    connections.delete(oldest[0])
-    this.#options.drop(oldest[0])
+  /** Returns false if the limit is reached and every running handshake is young. */
+  #makeRoom(): boolean {
+    const { runningMax, graceMs } = this.#options.limits
+    const [oldest] = this.#running
+    if (oldest === undefined || this.#running.size < runningMax) return true
+    const [connection, startedAtMs] = oldest
+    if (performance.now() - startedAtMs < graceMs) return false
+    this.#running.delete(connection)
+    if (this.#options.isAlmostDone(connection)) this.#finishing.set(connection, startedAtMs)
+    else this.#options.drop(connection)
     return true
+  }
+
+  #dropOlder(connections: Map<Connection, number>, ageMs: number): void {
+    for (const [connection, sinceMs] of connections) {
+      if (performance.now() - sinceMs < ageMs) return
+      connections.delete(connection)
+      this.#options.drop(connection)
+    }
   }
 }

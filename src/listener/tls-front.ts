@@ -29,6 +29,8 @@ export interface TlsFrontOptions {
 
 /** The content type of the record with which every TLS connection begins. No HTTP request begins with this byte. */
 const HANDSHAKE_RECORD = 0x16
+/** A HelloRetryRequest is shorter than this, and a response with the certificate is longer. */
+export const ANSWER_BYTES_MIN = 400
 
 /** Takes new TCP connections through the TLS handshake. */
 export class TlsFront {
@@ -47,6 +49,9 @@ export class TlsFront {
     this.#queue = new HandshakeQueue({
       limits: this.#limits,
       start: (socket) => this.#tlsServer().emit('connection', socket),
+      // Checking a client's certificate is as costly as the first half of a handshake.
+      isAlmostDone: (socket) =>
+        socket.bytesWritten >= ANSWER_BYTES_MIN && options.tls.certificates().listen.requestCert !== true,
       drop: (socket) => {
         options.tls.onHandshake('dropped')
         socket.destroy()

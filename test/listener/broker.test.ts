@@ -120,6 +120,16 @@ test('a request that offers an upgrade to HTTP/2 is served as HTTP/1.1', async (
   socket.destroy()
 })
 
+test('a stream that fails for an HTTP/1.0 client ends with a reset, and the broker survives', async () => {
+  await produce('deleted', 'only')
+  const { socket, receives } = send('GET /v1/topics/deleted/stream?from=earliest HTTP/1.0\r\n\r\n')
+  const reset = once(socket, 'error')
+  await receives(/only/)
+  await tlsCall(`${broker.url}/v1/topics/deleted`, { ca, method: 'DELETE' })
+  assert.match(String(await reset), /ECONNRESET/)
+  assert.equal((await produce('live', 'third')).status, 201)
+})
+
 test('no public operation exists on the internal or the management port, and no internal one on the public port', async () => {
   const { paths } = parse(readFileSync('openapi/openapi.yaml', 'utf8')) as { paths: Record<string, object> }
   const monitoring = ['/livez', '/readyz', '/startupz', '/metrics']
@@ -142,7 +152,7 @@ test('the metrics count handshakes, and show when the certificates expire', asyn
   const metrics = await (await fetch(`${management}/metrics`)).text()
   assert.match(metrics, /^synod_tls_handshakes_total\{listener="public",outcome="completed"\} [1-9]/m)
   assert.match(metrics, /^synod_tls_handshakes_total\{listener="public",outcome="plaintext"\} 2$/m)
-  assert.match(metrics, /^synod_certificate_expires_seconds\{listener="internal"\} 34\d{6}$/m)
+  assert.match(metrics, /^synod_certificate_expires_seconds\{listener="internal"\} 31\d{6}$/m)
 })
 
 test('half a header times out', async () => {

@@ -9,6 +9,7 @@ function queueOf(count: number, limits: Partial<HandshakeLimits>) {
   const queue = new HandshakeQueue<number>({
     limits: { runningMax: 2, graceMs: 600_000, timeoutMs: 600_000, waitMsMax: 600_000, ...limits },
     start: (connection) => void started.push(connection),
+    isAlmostDone: () => false,
     drop: (connection) => void dropped.push(connection),
   })
   for (let connection = 1; connection <= count; connection++) queue.add(connection)

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect as connectTcp, type Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { test, type TestContext } from 'node:test'
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls'
@@ -10,17 +11,24 @@ import { Authority } from '../../src/cli/tls/authority.ts'
 import { DrainMonitor } from '../../src/gateway/server/drain-monitor.ts'
 import { loadCertificates } from '../../src/listener/certificates.ts'
 import { Listener } from '../../src/listener/listener.ts'
-import type { HandshakeOutcome, ListenerTls } from '../../src/listener/tls-front.ts'
+import { ANSWER_BYTES_MIN, type HandshakeOutcome, type ListenerTls } from '../../src/listener/tls-front.ts'
 import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { TestCertificates } from '../support/tls/certificates.ts'
 import { tlsCall } from '../support/tls/tls-call.ts'
 
 /** Responds with how it sees the connection. */
-async function openListener(t: TestContext, more: Partial<ListenerTls> & { connectionsMax?: number } = {}) {
+async function openListener(
+  t: TestContext,
+  more: Partial<ListenerTls> & { connectionsMax?: number; hasClientCa?: boolean } = {},
+) {
   const files = new TestCertificates(tempDir(t))
   const { certFile, keyFile, caFile, ca } = files
-  const certificates = loadCertificates('public', { certFile, keyFile, clientCaFile: caFile })
+  const certificates = loadCertificates('public', {
+    certFile,
+    keyFile,
+    clientCaFile: more.hasClientCa === true ? caFile : undefined,
+  })
   const outcomes: HandshakeOutcome[] = []
   const http = createServer((request, response) => {
     const { encrypted, authorized } = request.socket as Partial<TLSSocket>
@@ -49,7 +57,10 @@ async function openListener(t: TestContext, more: Partial<ListenerTls> & { conne
   const secure = async (options: ConnectionOptions = {}) => {
     const socket = connect({ host: '127.0.0.1', port, ca, ...options })
     sockets.push(socket)
-    await once(socket, 'secureConnect')
+    await once(
+      socket.on('error', () => {}),
+      'secureConnect',
+    )
     return socket
   }
   /** Sends the bytes, and never anything else. */
@@ -65,7 +76,7 @@ async function openListener(t: TestContext, more: Partial<ListenerTls> & { conne
 const HELLO_BEGUN = Buffer.from([0x16, 3, 1, 2, 0, 1])
 
 test('asks for a client certificate, but also serves clients without a trusted one', async (t) => {
-  const { url, ca, files } = await openListener(t)
+  const { url, ca, files } = await openListener(t, { hasClientCa: true })
   const seen = async (client: object) => JSON.parse((await tlsCall(url, { ca, ...client })).text) as unknown
   const subject = { commonName: 'billing', uri: ['spiffe://example.org/billing'] }
   assert.deepEqual(await seen(files.authority.issue(subject)), { encrypted: true, authorized: true })
@@ -128,6 +139,26 @@ test('stalled handshakes give way to a new client', async (t) => {
   await Promise.race(stalled.map(({ closed }) => closed))
   assert.equal((await tlsCall(url, { ca })).status, 200)
   assert.deepEqual(outcomes, ['dropped', 'dropped', 'completed'])
+})
+
+test('a slow client that has received the certificate gives way, but may still finish', async (t) => {
+  const limits = { runningMax: 1, graceMs: 0, timeoutMs: 600_000 }
+  const { stall, secure, url, ca, outcomes } = await openListener(t, { limits })
+  const { socket: tcp } = stall(Buffer.alloc(0))
+  const delayed = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _encoding, done) => tcp.write(chunk, done),
+  })
+  tcp.pause()
+  const slow = secure({ socket: delayed, ecdhCurve: 'X25519' })
+  await eventually(() => assert.ok(tcp.readableLength >= ANSWER_BYTES_MIN))
+  await tlsCall(url, { ca })
+  tcp
+    .on('data', (chunk) => delayed.push(chunk))
+    .on('close', () => delayed.destroy(new Error('It was dropped.')))
+    .resume()
+  await slow
+  await eventually(() => assert.deepEqual(outcomes, ['completed', 'completed']))
 })
 
 test('connections in their handshake count towards the limit, and do not delay a stop', async (t) => {

@@ -6,6 +6,7 @@ import { checkWithEventSource } from './eventsource/check.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
+import { checkTls } from './tls/check.ts'
 
 const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   schemathesis: checkWithSchemathesis,
@@ -13,6 +14,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   eventsource: checkWithEventSource,
   browser: checkWithBrowser,
   proxies: checkWithProxies,
+  tls: checkTls,
 }
 
 const USAGE = `npm run test:outside -- [${Object.keys(CHECKS).join('] [')}] [--all-required]

@@ -44,6 +44,11 @@ export function installedProgram(name: string): string {
   return runScript('program.sh', name, join(CACHE, name))
 }
 
+/** The path of testssl.sh. */
+export function testsslProgram(): string {
+  return runScript('testssl.sh')
+}
+
 /** Returns the script's output. */
 function runScript(name: string, ...args: readonly string[]): string {
   const { status, stdout } = spawnSync('sh', [join(OUTSIDE, name), ...args], {

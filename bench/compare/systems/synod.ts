@@ -28,7 +28,7 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
     return {
       name: `Synod, ${partitions.toLocaleString('en')} partition${partitions === 1 ? '' : 's'}`,
       pids,
-      load: async (work) => load(await url(), bodies, work),
+      load: async (work) => produceWithWrk({ topicUrl: await url() }, bodies, work),
       deliver: async (work) => deliveryTimes(await url(), work),
       session: async (work) => sessionLoad(await url(), work),
       follow: async (reading) =>
@@ -66,13 +66,17 @@ function followed(topicUrl: string, { subscribers, isBinary, bytes }: Reading): 
     : [`${topicUrl}/subscribe?values=only&from=latest`, String(subscribers)]
 }
 
-async function load(topicUrl: string, bodies: Bodies, work: Work): Promise<LoadResult> {
+export async function produceWithWrk(
+  { topicUrl, key }: { readonly topicUrl: string; readonly key?: string },
+  bodies: Bodies,
+  work: Work,
+): Promise<LoadResult> {
   const text = 'x'.repeat(work.bytes)
   if (work.records === 1) {
     const bodyFile = await bodies.file(`value-${work.bytes}`, () => text)
-    return wrk({ url: `${topicUrl}/records`, bodyFile, contentType: 'application/octet-stream' }, work)
+    return wrk({ url: `${topicUrl}/records`, bodyFile, key, contentType: 'application/octet-stream' }, work)
   }
   const records = Array.from({ length: work.records }, () => ({ text }))
   const bodyFile = await bodies.file(`synod-${work.records}-${work.bytes}`, () => JSON.stringify({ records }))
-  return wrk({ url: `${topicUrl}/batches`, bodyFile, contentType: 'application/json' }, work)
+  return wrk({ url: `${topicUrl}/batches`, bodyFile, key, contentType: 'application/json' }, work)
 }

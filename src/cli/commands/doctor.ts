@@ -6,9 +6,17 @@ import { whoAmI } from '../access/key-api.ts'
 import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
-import { CALL_TIMEOUT_MS, probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
+import {
+  CALL_TIMEOUT_MS,
+  probeReadiness,
+  brokerAt,
+  probeCluster,
+  probePartitions,
+  probeSecrets,
+} from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
+import { checkCertificateFiles, checkSecrets } from '../doctor/secrets.ts'
 import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { listenerUrl, NoResponseError } from '../http.ts'
 import { countText, outColors, type Output } from '../output.ts'
@@ -117,6 +125,7 @@ async function examineMachine(config: BrokerConfig, named: number | undefined): 
     ...(await checkDisk(config.dataFolder)),
     await checkPort({ name: 'public.port', ...config.public }, broker),
     await checkPort({ name: 'internal.port', ...config.internal }, broker),
+    ...checkCertificateFiles(config),
   ]
 }
 
@@ -127,7 +136,12 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
     if (access.level === 'problem') return [access]
     const cluster = await probeCluster(url)
     const partitions = await probePartitions(url)
-    return [access, ...checkCluster(cluster), ...checkPartitions(partitions, cluster.brokers.length)]
+    return [
+      access,
+      ...checkCluster(cluster),
+      ...checkSecrets(await probeSecrets(cluster)),
+      ...checkPartitions(partitions, cluster.brokers.length),
+    ]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
     const reason = error instanceof NoResponseError ? undefined : (await probeReadiness(url)).reason

@@ -1,7 +1,7 @@
 /** The result of one check, with advice unless the check passed. */
 export interface Finding {
   readonly about:
-    'node' | 'settings' | 'folder' | 'disk' | 'ports' | 'clock' | 'access' | 'cluster' | 'topics'
+    'node' | 'settings' | 'folder' | 'disk' | 'ports' | 'clock' | 'access' | 'secrets' | 'cluster' | 'topics'
   readonly level: 'ok' | 'warning' | 'problem'
   readonly sentence: string
   readonly todo?: string

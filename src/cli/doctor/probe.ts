@@ -1,10 +1,11 @@
 import { isDowngrade } from '../access/credentials.ts'
 import { fetchTrust } from '../access/trust.ts'
 import { readCluster } from '../commands/cluster.ts'
-import { addressOf, fetchFromBroker, ProblemError } from '../http.ts'
+import { addressOf, call, fetchFromBroker, ProblemError } from '../http.ts'
 import { getTopic, listTopicNames } from '../topic-api.ts'
 import type { ClusterView, Readiness } from './cluster.ts'
 import type { PartitionView } from './partitions.ts'
+import type { SecretsView } from './secrets.ts'
 
 export const CALL_TIMEOUT_MS = 5_000
 const TOPICS_AT_ONCE = 8
@@ -42,6 +43,14 @@ export async function probeReadiness(url: string, send = fetchFromBroker): Promi
     // Any failure means that no broker responds at this URL.
     return { hasResponded: false, isReady: false, reason: undefined, clockAheadMs: undefined }
   }
+}
+
+export function probeSecrets({ brokers }: ClusterView): Promise<SecretsView[]> {
+  const views = brokers.map(async ({ id, url }) => {
+    const reading = call(url, 'metrics', { timeoutMs: CALL_TIMEOUT_MS }).then((response) => response.text())
+    return { id, metrics: await reading.catch(() => undefined) }
+  })
+  return Promise.all(views)
 }
 
 /** The id of the broker at this URL, if one responds. Any program may listen there, so it gets no key. */

@@ -21,12 +21,12 @@ export interface Subject {
   readonly dns?: readonly string[]
   readonly ip?: readonly string[]
   readonly uri?: readonly string[]
-  /** Default: in 397 days, the longest time that browsers accept. */
+  /** Default: in a year, the longest time that Mozilla recommends for servers. */
   readonly expiresAtMs?: number
 }
 
 const DAY_MS = 86_400_000
-const CERTIFICATE_MS = 397 * DAY_MS
+const CERTIFICATE_MS = 365 * DAY_MS
 const AUTHORITY_MS = 3_652 * DAY_MS
 /** A certificate is valid from an hour ago, so that a machine with a slow clock accepts it. */
 const BACKDATE_MS = 3_600_000

@@ -26,8 +26,15 @@ export interface HeartbeatOptions {
 
 /** Drives the failure detector and notifies the affected groups. Heartbeats are per peer, not per group. */
 export class Heartbeats {
-  /** `change`: the view of the peers changed. `fenced`: this broker's store has lost writes and must not vote. */
-  readonly events = new EventEmitter<{ change: [LinkView]; fenced: [] }>()
+  /**
+   * `change`: the view of the peers changed. `fenced`: this broker's store has lost writes and must not vote.
+   * `heartbeat`: a peer's heartbeat has arrived.
+   */
+  readonly events = new EventEmitter<{
+    change: [LinkView]
+    fenced: []
+    heartbeat: [from: BrokerId, isNewProcess: boolean]
+  }>()
   readonly #options: HeartbeatOptions
   #peers: readonly BrokerId[] = []
   #view: LinkView | undefined
@@ -135,6 +142,7 @@ export class Heartbeats {
     const { detector, lossDetector, time, clock } = this.#options
     time.heard(from, heartbeat.wallMs)
     const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
+    this.events.emit('heartbeat', from, isNewProcess)
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
     detector.onHeartbeat(from, heartbeat, clock.nowMs())
     // Respond to a restarted peer immediately: it cannot vote until its store is confirmed.

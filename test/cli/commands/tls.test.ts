@@ -37,7 +37,7 @@ test('init writes certificates that pass the strict checks of OpenSSL, and show 
   const shown = await runSynod(['tls', 'show', path('10.0.0.1.pem')])
   assert.match(
     shown.out,
-    /^CN=10\.0\.0\.1\n {2}valid for {2}localhost, 10\.0\.0\.1, 127\.0\.0\.1\n.*in 397 days.*\(a CA\)/s,
+    /^CN=10\.0\.0\.1\n {2}valid for {2}localhost, 10\.0\.0\.1, 127\.0\.0\.1\n.*in 365 days.*\(a CA\)/s,
   )
   const refused = await runSynod(['tls', 'show', path('ca.key')])
   assert.deepEqual([refused.code, refused.out], [EXIT.usage, ''])

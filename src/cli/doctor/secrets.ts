@@ -1,0 +1,105 @@
+import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../listener/certificates.ts'
+import { messageOf } from '../exit-codes.ts'
+import { durationText } from '../output.ts'
+import { ok, problem, warning, type Finding } from './finding.ts'
+
+/** What one running broker has loaded. */
+export interface SecretsView {
+  readonly id: string
+  /** Undefined if the broker's metrics could not be read. */
+  readonly metrics: string | undefined
+}
+
+const RENEW = 'Replace its files; no restart is needed (docs/encryption.md#renew-a-certificate).'
+const ROTATION = 'docs/encryption.md#change-the-cluster-secret'
+
+/** The files that a broker with these settings would load. */
+export function checkCertificateFiles(
+  settings: Readonly<Record<'public' | 'internal', { readonly tls: TlsFiles }>>,
+): Finding[] {
+  return (['public', 'internal'] as const).flatMap((port) => {
+    const { tls } = settings[port]
+    if (tls.certFile === undefined) return []
+    try {
+      const leftMs = loadCertificates(port, tls).expiresAtMs - Date.now()
+      return checkExpiry(`The ${port} certificate in ${tls.certFile}`, leftMs)
+    } catch (error) {
+      return problem(
+        'secrets',
+        messageOf(error),
+        'A broker cannot start with these files. See docs/encryption.md.',
+      )
+    }
+  })
+}
+
+/** Compares the secrets and checks the certificates that the running brokers use. */
+export function checkSecrets(brokers: readonly SecretsView[]): Finding[] {
+  return [...checkCertificates(brokers), ...checkClusterSecrets(brokers)]
+}
+
+/** Reports each certificate that needs attention, or else the next one to expire. */
+function checkCertificates(brokers: readonly SecretsView[]): Finding[] {
+  const findings = brokers
+    .flatMap(({ id, metrics }) =>
+      samplesOf(metrics, 'certificate_expires_seconds').map(({ label, value }) => ({ id, label, value })),
+    )
+    .toSorted((a, b) => a.value - b.value)
+    .map(({ id, label, value }) => checkExpiry(`The ${label} certificate of broker ${id}`, value * 1_000))
+  const faults = findings.filter(({ level }) => level !== 'ok')
+  if (faults.length > 0) return faults
+  return findings.slice(0, 1).map(({ sentence }) => ok('secrets', `${sentence} No other expires earlier.`))
+}
+
+function checkExpiry(subject: string, leftMs: number): Finding {
+  if (leftMs <= 0) return problem('secrets', `${subject} expired ${durationText(-leftMs)} ago.`, RENEW)
+  const sentence = `${subject} expires in ${durationText(leftMs)}.`
+  return leftMs > EXPIRY_WARNING_MS ? ok('secrets', sentence) : warning('secrets', sentence, RENEW)
+}
+
+function checkClusterSecrets(brokers: readonly SecretsView[]): Finding[] {
+  const known = brokers
+    .filter(({ metrics }) => metrics !== undefined)
+    .map(({ id, metrics }) => ({
+      id,
+      fingerprints: samplesOf(metrics, 'cluster_secret_position')
+        .toSorted((a, b) => a.value - b.value)
+        .map(({ label }) => label),
+    }))
+  if (known.every(({ fingerprints }) => fingerprints.length === 0)) return []
+  const lists = known.map(
+    ({ id, fingerprints }) => `broker ${id} has ${fingerprints.join(' and ') || 'none'}`,
+  )
+  for (const signer of known) {
+    const rejecting = known.find(({ fingerprints }) => !fingerprints.includes(signer.fingerprints[0] ?? ''))
+    if (rejecting === undefined) continue
+    const sentence = `Broker ${signer.id} signs with a cluster secret that broker ${rejecting.id} does not accept`
+    return [
+      problem(
+        'secrets',
+        `${sentence}: ${lists.join('; ')}.`,
+        `Give all brokers the same file (${ROTATION}).`,
+      ),
+    ]
+  }
+  const wait = `Do not begin the next step of a rotation yet (${ROTATION}).`
+  if (new Set(known.map(({ fingerprints }) => fingerprints.join())).size > 1) {
+    const todo = `Give all brokers the same file, and wait 10 seconds. ${wait}`
+    return [warning('secrets', `The cluster secrets differ: ${lists.join('; ')}.`, todo)]
+  }
+  const unknown = brokers.filter(({ metrics }) => metrics === undefined).map(({ id }) => id)
+  if (unknown.length > 0)
+    return [
+      warning('secrets', `The cluster secrets of broker ${unknown.join(', ')} could not be compared.`, wait),
+    ]
+  const [signing, ...others] = known[0]?.fingerprints ?? []
+  const more =
+    others.length === 0 ? '.' : `, and also accept ${others.join(' and ')}. The rotation can continue.`
+  return [ok('secrets', `All brokers sign with the cluster secret ${signing}${more}`)]
+}
+
+/** The samples of a metric with one label. */
+function samplesOf(metrics: string | undefined, name: string): { label: string; value: number }[] {
+  const lines = metrics?.split('\n').filter((line) => line.startsWith(`synod_${name}{`)) ?? []
+  return lines.map((line) => ({ label: line.split('"')[1] ?? '', value: Number(line.split(' ')[1]) }))
+}
