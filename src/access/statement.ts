@@ -25,7 +25,8 @@ export interface JwtIdentity extends Statement {
     /** Digests of the issuer's `KeySource` and of the key. */
     readonly source: string
     readonly key: string
-    readonly atMs: number
+    /** When the issuer was last seen to publish the key. */
+    readonly publishedAtMs: number
   }
   /** Only in tokens that the cluster has signed for a login. `grants` narrows those of the rules. */
   readonly isLogin?: true | undefined

@@ -69,10 +69,10 @@ export class IssuerKeys {
     return this.#isUsable && this.#fingerprints.has(fingerprint)
   }
 
-  /** Whether a key that was valid at some time is gone by now. Another broker may have fetched it before this one. */
-  isWithdrawn(fingerprint: string, validAtMs: number): boolean {
+  /** Whether a key that was published at some time is gone by now. Another broker may have fetched it before this one. */
+  isWithdrawn(fingerprint: string, publishedAtMs: number): boolean {
     if (this.#fingerprints.has(fingerprint)) return false
-    return this.#issuer.jwks !== undefined || (this.#fetchedAtMs ?? -Infinity) >= validAtMs
+    return this.#issuer.jwks !== undefined || (this.#fetchedAtMs ?? -Infinity) >= publishedAtMs
   }
 
   /** Looks for new keys, unless it has just done so. Anyone can send a JWT with an unknown key. */

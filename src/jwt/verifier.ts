@@ -75,7 +75,7 @@ export class JwtVerifier implements Jwts {
 
   isTrusted({ proof, claims }: JwtIdentity, issuer: JwtIssuer): boolean {
     const keys = this.#find(issuer.name)?.keys
-    if (keys?.source !== proof.source || keys.isWithdrawn(proof.key, proof.atMs)) return false
+    if (keys?.source !== proof.source || keys.isWithdrawn(proof.key, proof.publishedAtMs)) return false
     return issuer.algorithms.some((each) => each === proof.algorithm) && isMeantFor(claims, issuer)
   }
 
@@ -123,11 +123,17 @@ export class JwtVerifier implements Jwts {
       if (keys.current !== tried) signer = await this.#signerOf(signed, (tried = keys.current))
     }
     if (signer === undefined) throw unverified(signed, keys)
-    const atMs = this.#options.wallMs()
-    const proof = { algorithm: signed.algorithm, source: keys.source, key: fingerprintOf(signer), atMs }
+    const nowMs = this.#options.wallMs()
+    const publishedAtMs = keys.status.fetchedAtMs ?? nowMs
+    const proof = {
+      algorithm: signed.algorithm,
+      source: keys.source,
+      key: fingerprintOf(signer),
+      publishedAtMs,
+    }
     // The key may have been withdrawn while the JWT waited for its turn.
     if (!keys.has(proof.key)) throw unverified(signed, keys)
-    return { kind: 'jwt', issuerName: issuer.name, ...statementOf(claims, issuer, atMs), proof }
+    return { kind: 'jwt', issuerName: issuer.name, ...statementOf(claims, issuer, nowMs), proof }
   }
 
   async #signerOf(signed: Signed, keys: readonly PublicJwk[]): Promise<PublicJwk | undefined> {

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { checkWithAutobahn } from './autobahn/check.ts'
 import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
+import { checkWithJwsVectors } from './jws/check.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
@@ -15,6 +16,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   browser: checkWithBrowser,
   proxies: checkWithProxies,
   tls: checkTls,
+  jws: checkWithJwsVectors,
 }
 
 const USAGE = `npm run test:outside -- [${Object.keys(CHECKS).join('] [')}] [--all-required]

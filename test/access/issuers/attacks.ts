@@ -23,6 +23,9 @@ export function attacksOn(
   const [ALGORITHM, WRONG, UNKNOWN_KEY] = [/has the algorithm/, /wrong signature/, /does not publish/]
   const [MALFORMED, AUDIENCE, UNKNOWN] = [/is malformed/, /another audience/, /does not know/]
   return [
+    // These come first, while the other issuer's keys are the ones that the broker has fetched last.
+    ['another issuer’s key with the same kid', other.keys[0]!.sign(claims), WRONG],
+    ['another issuer’s key without kid', other.keys[0]!.sign(claims, { kid: undefined }), WRONG],
     ['alg none', `${unsigned({ alg: 'none' })}.`, ALGORITHM],
     ['alg nOnE', `${unsigned({ alg: 'nOnE' })}.${signature}`, ALGORITHM],
     ['no alg', key.sign(claims, { alg: undefined }), ALGORITHM],
@@ -63,8 +66,6 @@ export function attacksOn(
     ['a DPoP proof', victim.jwt({}, { typ: 'dpop+jwt' }), /has the type/],
     ['a nested JWT', key.sign(victim.jwt(), { cty: 'JWT' }), MALFORMED],
     ['claims as a list', key.sign([claims]), MALFORMED],
-    ['another issuer’s key with the same kid', other.keys[0]!.sign(claims), WRONG],
-    ['another issuer’s key without kid', other.keys[0]!.sign(claims, { kid: undefined }), WRONG],
     ['iss as the attacker’s URL', trap.jwt(), UNKNOWN],
     ['iss with a suffix', victim.jwt({ iss: `${victim.url}/` }), UNKNOWN],
     ['iss as a list', victim.jwt({ iss: [victim.url] }), UNKNOWN],

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Authority } from '../../../src/cli/tls/authority.ts'
+import { runSynod } from '../../cli/run-synod.ts'
 import { within } from '../../support/eventually.ts'
 import { LOCALHOST } from '../../support/tls/certificates.ts'
+import { openHttp, openSession, receives } from '../open-connections.ts'
 import { bearer, startSecured } from '../secured-cluster.ts'
 import { attacksOn } from './attacks.ts'
 import { SigningKey, TestIssuer } from './test-issuer.ts'
@@ -89,7 +91,7 @@ test('JWTs at real brokers', async (t) => {
   })
 
   await t.test('a cached JWT expires', async () => {
-    const jwt = corp.jwt({ exp: Date.now() / 1000 - 27 })
+    const jwt = corp.jwt({ exp: Date.now() / 1000 - 25 })
     assert.equal((await whoami(jwt)).status, 200)
     await within(20_000, async () => assert.equal((await whoami(jwt)).body['code'], 'token-expired'))
   })
@@ -114,6 +116,31 @@ test('JWTs at real brokers', async (t) => {
       corp.respond = undefined
     },
   )
+
+  await t.test('a changed rule, a blocked subject and a new source end open connections', async (each) => {
+    const { url } = cluster.broker('2')
+    const jwks = { keys: [new SigningKey('first').jwk] }
+    const jwt = corp.jwt({ scope: 'read:chat.42' })
+    for (const [change, code] of [
+      [{ rules: [] }, 'forbidden'],
+      [{ blocked: ['ada'] }, 'unauthenticated'],
+      [{ jwks }, 'unauthenticated'],
+    ] as const) {
+      const stream = openHttp(each, `GET ${url}/v1/topics/chat.42/stream?from=earliest`, bearer(jwt))
+      await receives(stream, 'hello')
+      await put('corp', corp.spec({ rules, ...change }))
+      await receives(stream, `"${code}"`)
+      await put('corp', corp.spec({ rules }))
+    }
+    const session = await openSession(each, url)
+    for (const id of ['first', 'renewed']) {
+      session.send({ type: 'auth', id, token: corp.jwt({ jti: id }) })
+      assert.equal(
+        (await session.next('authenticated', (frame) => frame.id === id)).principal,
+        'jwt:corp/ada',
+      )
+    }
+  })
 
   await t.test('the issuer replaces its key under load, and no request fails', async () => {
     const rotating = await TestIssuer.start(t)
@@ -188,6 +215,18 @@ test('JWTs at real brokers', async (t) => {
     assert.equal((await as(admin.key, 'DELETE /v1/issuers/corp', { headers: ifMatch })).status, 412)
     const metrics = await fetch(`${cluster.broker('1').url}/metrics`, { headers: bearer(admin.key) })
     assert.match(await metrics.text(), /^synod_issuer_keys_age_seconds\{issuer="corp"\} \d{1,3}\b/m)
+  })
+
+  await t.test('the command sets an issuer from the file that it shows', async () => {
+    const synod = (...args: string[]) =>
+      runSynod(['issuer', ...args], { SYNOD_URL: cluster.broker('1').url, SYNOD_KEY: admin.key })
+    const etag = async () => (await as(admin.key, 'GET /v1/issuers/inner')).headers.get('etag')
+    const [file, before] = [join(cluster.folder, 'inner.yaml'), await etag()]
+    writeFileSync(file, (await synod('show', 'inner')).out)
+    assert.equal((await synod('remove', 'inner')).out, 'Removed the issuer inner.\n')
+    assert.match((await synod('set', 'inner', file)).out, /^Created the issuer inner/)
+    assert.equal(await etag(), before)
+    assert.match((await synod('list')).out, /^inner +jwt +https:\S+ +synod +1 +1, fetched /m)
   })
 
   await t.test(
