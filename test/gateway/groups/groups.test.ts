@@ -88,7 +88,7 @@ test('administering groups', async (t) => {
       .post(`${group}/seek`)
       .set('If-Match', etag)
       .send({ to: 'latest' })
-      .expect(problem('etag-mismatch', { title: /group/ }))
+      .expect(problem('etag-mismatch', { detail: /group/ }))
     await api.delete(group).expect(204)
     const created = await api.put(group).expect(201)
     await api.delete(group).set('If-Match', etag).expect(412)
