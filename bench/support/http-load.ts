@@ -57,9 +57,11 @@ export function requestBytes({
   url,
   body,
   contentType,
-}: Pick<HttpLoad, 'url' | 'body' | 'contentType'>): Buffer {
+  key,
+}: Pick<HttpLoad, 'url' | 'body' | 'contentType'> & { readonly key?: string }): Buffer {
   const { hostname, pathname, search } = new URL(url)
-  const head = `POST ${pathname}${search} HTTP/1.1\r\nhost: ${hostname}\r\ncontent-type: ${contentType}\r\ncontent-length: ${body.length}\r\n\r\n`
+  const authorization = key === undefined ? '' : `authorization: Bearer ${key}\r\n`
+  const head = `POST ${pathname}${search} HTTP/1.1\r\nhost: ${hostname}\r\n${authorization}content-type: ${contentType}\r\ncontent-length: ${body.length}\r\n\r\n`
   return Buffer.concat([Buffer.from(head), body])
 }
 

@@ -7,6 +7,7 @@ export interface OpenLoad {
   readonly url: string
   readonly body: Uint8Array
   readonly contentType: string
+  readonly key?: string
   /** The request rate, regardless of responses. */
   readonly perSecond: number
   /** Opened in advance. A request is skipped if all of them are busy. */

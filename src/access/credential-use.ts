@@ -1,5 +1,6 @@
 import { SynodError } from '../errors.ts'
 import type { Timer, Timers } from '../time/clock.ts'
+import type { Caller } from './authenticator.ts'
 import { KEY_PREFIX } from './keys.ts'
 import type { Principal } from './principal.ts'
 import { TOKEN_PREFIX } from './tokens.ts'
@@ -32,11 +33,11 @@ export class CredentialUse {
     return principal
   }
 
-  /** `credential` is the text that the caller sent. Errors that say nothing about it are not counted. */
-  rejected(credential: string | undefined, error: unknown): void {
+  /** Errors that say nothing about the credential are not counted. */
+  rejected(caller: Caller, error: unknown): void {
     if (!(error instanceof SynodError)) return
-    if (error.code === 'token-expired') this.#countsOf(kindOf(credential)).expired++
-    else if (error.code === 'unauthenticated') this.#countsOf(kindOf(credential)).rejected++
+    if (error.code === 'token-expired') this.#countsOf(kindOf(caller)).expired++
+    else if (error.code === 'unauthenticated') this.#countsOf(kindOf(caller)).rejected++
   }
 
   used(keyId: string): void {
@@ -75,9 +76,10 @@ export class CredentialUse {
 }
 
 /** What a rejected credential looks like. */
-function kindOf(credential = ''): string {
+function kindOf({ authorization, ticket, login }: Caller): string {
+  if (authorization === undefined && ticket !== undefined) return 'ticket'
+  const credential = authorization ?? login ?? ''
   if (credential.includes(KEY_PREFIX)) return 'key'
   if (credential.includes(TOKEN_PREFIX)) return 'token'
-  if (credential.includes('synod_ticket_')) return 'ticket'
   return credential.includes('eyJ') ? 'jwt' : 'other'
 }

@@ -40,7 +40,12 @@ export class AuditLog implements Audit {
         {},
         'The audit topic is not writable and its buffer is full. New events are only in this log.',
       )
-    this.#writer = new TopicWriter({ clock, newId, onLoss })
+    const onStuck = (error: unknown) =>
+      logger.warn(
+        { reason: String(error) },
+        'Appends to the audit topic keep failing. The broker buffers the events and retries.',
+      )
+    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck })
   }
 
   /** Events that are missing from the topic. */

@@ -5,7 +5,10 @@ import type { RecordDraft } from '../types/record.ts'
 import type { Topic } from '../types/topic.ts'
 
 export const BUFFER_MAX = { events: 10_000, bytes: 8 * 1024 * 1024 }
-const BATCH_BYTES_MAX = 512 * 1024
+/** Within the bounds of the log's batches. */
+const BATCH_MAX = { events: 500, bytes: 512 * 1024 }
+/** Elections and moves fail fewer rounds than this. */
+const FAILURES_UNTIL_WARNING = 10
 /** The pause after each round of appends, in which the next events gather. */
 const PAUSE_MS = 1_000
 
@@ -23,6 +26,8 @@ export interface TopicWriterOptions {
   readonly newId: () => string
   /** Called once for each period in which events are dropped. */
   readonly onLoss: () => void
+  /** Called once for each period in which appends keep failing. */
+  readonly onStuck: (error: unknown) => void
 }
 
 /** Appends events to the audit topic in the background. It drops and counts the events that find no room in its buffer. */
@@ -37,6 +42,7 @@ export class TopicWriter {
   #attemptedCount = 0
   #appending: Promise<void> | undefined
   #pause: Timer | undefined
+  #failureCount = 0
   #isLosing = false
   #isStopped = false
 
@@ -113,6 +119,7 @@ export class TopicWriter {
       const topic = await destination.topic()
       while (this.#buffer.length > 0 && !this.#isStopped) await this.#appendBatch(destination.log, topic)
     } catch (error) {
+      if (++this.#failureCount === FAILURES_UNTIL_WARNING) this.#options.onStuck(error)
       // The partition has forgotten this producer, or an unsafe recovery has lost its last batches.
       if (error instanceof SynodError && error.code === 'sequence-gap') this.#producer = undefined
     }
@@ -135,13 +142,16 @@ export class TopicWriter {
 
   #nextBatchCount(): number {
     let bytes = 0
-    const overflow = this.#buffer.findIndex(({ length }) => (bytes += length) > BATCH_BYTES_MAX)
+    const overflow = this.#buffer.findIndex(
+      ({ length }, index) => (bytes += length) > BATCH_MAX.bytes || index === BATCH_MAX.events,
+    )
     return overflow === -1 ? this.#buffer.length : Math.max(1, overflow)
   }
 
   #remove(count: number): void {
     for (const { length } of this.#buffer.splice(0, count)) this.#bufferedBytes -= length
     this.#attemptedCount = 0
+    this.#failureCount = 0
     this.#isLosing = false
   }
 }

@@ -197,7 +197,6 @@ export class Composition {
     this.engine.voteEligibility.halt()
     this.engine.consistencyChecks.stop()
     this.engine.audit.stop()
-    this.#control?.services.access.use.stop()
     this.#control?.services.groups.stop()
     for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }

@@ -13,15 +13,18 @@ export const SECRET_NAMES = [
 ]
 
 /**
- * Keys, tokens, tickets and JWTs. The patterns are looser than the real formats, because a truncated or mistyped
+ * Keys, tokens and tickets. The pattern is looser than the real formats, because a truncated or mistyped
  * credential is still mostly a secret. The id of a key is public, so it stays.
  */
-const CREDENTIALS =
-  /(synod_(?:key_[0-9A-Za-z]{12}_|key_|token_|ticket_))[\w.%-]{16,}|\beyJ[\w-]{8,}\.[\w.-]{16,}/g
+const OWN_CREDENTIALS = /(synod_(?:key_[0-9A-Za-z]{12}_|key_|token_|ticket_))[\w.%-]{16,}/g
+/** The optional part lets each match consume its word. Otherwise a crafted path would take quadratic time. */
+const JWT_CANDIDATES = /eyJ[\w-]*(\.eyJ[\w.-]*)?/g
 
 /** Hides credentials that a client has put in the wrong place, such as a path or a name. Valid JSON stays valid. */
 export function redact(text: string): string {
-  return text.includes('synod_') || text.includes('eyJ') ? text.replaceAll(CREDENTIALS, `$1${HIDDEN}`) : text
+  return text
+    .replaceAll(OWN_CREDENTIALS, `$1${HIDDEN}`)
+    .replaceAll(JWT_CANDIDATES, (word, claims) => (claims === undefined ? word : HIDDEN))
 }
 
 /** Like `redact`, for all strings in a JSON value. */

@@ -111,6 +111,7 @@ export class AccessService implements Access {
 
   stop(): void {
     this.#jwts.stop()
+    this.use.stop()
   }
 
   /** The keys, the issuers or the members have changed, and with them possibly the rights of callers. */
@@ -131,11 +132,11 @@ export class AccessService implements Access {
       if (!(found instanceof Promise)) return this.use.accepted(found)
       found.then(
         (principal) => this.use.accepted(principal),
-        (error: unknown) => this.use.rejected(caller.authorization, error),
+        (error: unknown) => this.use.rejected(caller, error),
       )
       return found
     } catch (error) {
-      this.use.rejected(caller.authorization, error)
+      this.use.rejected(caller, error)
       throw error
     }
   }

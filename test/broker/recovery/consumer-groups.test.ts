@@ -1,37 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { recoverStore } from '../../../src/broker/recovery/unsafe-recovery.ts'
 import { GROUP_MODES } from '../../../src/types/group-settings.ts'
-import type { Hello } from '../../../src/transport/transport.ts'
 import { all, groupScene, valuesOf } from '../../consumer-groups/service/scene.ts'
-import type { TestCluster } from '../../support/cluster.ts'
-import { openMemoryStore } from '../../../src/storage/memory-log-store.ts'
-import { testConfig } from '../../support/test-broker.ts'
-
-async function continueAlone(cluster: TestCluster, survivor: number): Promise<void> {
-  await cluster.pass(100)
-  for (const id of cluster.ids) await cluster.kill(id)
-  const config = testConfig(survivor, cluster.ids)
-  const store = await openMemoryStore(cluster.disk(survivor), {
-    brokerId: config.brokerId,
-    nowMs: () => cluster.clock.nowMs(),
-    schedule: (run, delayMs) => void cluster.clock.later(run, delayMs),
-    onFailure: assert.ifError,
-    randomStoreId: () => assert.fail('The disk is empty.'),
-  })
-  await cluster.finish(
-    recoverStore(store, config, {
-      isConfirmed: true,
-      by: 'test',
-      wallMs: 1_700_000_000_000,
-      // Unreachable addresses would be retried in real time.
-      askHello: async () => ({ clusterId: 'another' }) as Hello,
-    }),
-  )
-  await cluster.finish(store.close())
-  await cluster.open(survivor)
-  await cluster.allReady()
-}
+import { continueAlone } from './continue-alone.ts'
 
 for (const mode of GROUP_MODES) {
   test(`${mode}: after an unsafe recovery, a group gets the records that reuse lost offsets`, async (t) => {

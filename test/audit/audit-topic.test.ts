@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { CLUSTER_SECRET } from '../../src/access/principal.ts'
+import { KINDS_MAX, RefusalWindow, WINDOW_MS } from '../../src/audit/refusal-window.ts'
+import type { AuditEvent } from '../../src/audit/events.ts'
+import { BUFFER_MAX } from '../../src/audit/topic-writer.ts'
+import { AUDIT_TOPIC } from '../../src/types/topic.ts'
+import { continueAlone } from '../broker/recovery/continue-alone.ts'
+import { readAll, TestCluster } from '../support/cluster.ts'
+import { VirtualClock } from '../support/virtual-clock.ts'
+
+const BY = { principal: CLUSTER_SECRET }
+const KEY = { name: 'ops', grants: ['admin'], limits: {} }
+
+/** Three brokers in virtual time, with a key and the audit topic. */
+async function scene(t: TestContext) {
+  const cluster = await TestCluster.start(t)
+  const audit = (id: number) => cluster.broker(id).engine.audit
+  const record = (id: number, target: string) => audit(id).record({ event: 'test', outcome: 'done', target })
+  const drained = (id: number) =>
+    cluster.until(() => assert.equal(audit(id).bufferedCount, 0), { withinMs: 60_000 })
+  const topic = (id: number) => cluster.broker(id).engine.metadata.topic(AUDIT_TOPIC)
+  record(1, 'while the cluster is open')
+  assert.equal(audit(1).bufferedCount, 0)
+  const { value: key } = await cluster.finish(cluster.services(1).access.createKey(KEY, BY))
+  record(1, 'first')
+  await drained(1)
+  async function stored(id: number): Promise<AuditEvent[]> {
+    const request = {
+      ...readAll(topic(id)!),
+      recordsMax: 20_000,
+      bytesMax: 2 ** 23,
+      freshness: { consistency: 'leader' },
+    } as const
+    const { batches } = await cluster.finish(cluster.services(id).log.read(request))
+    return batches.flatMap(({ records }) =>
+      records.map(({ value }) => JSON.parse(Buffer.from(value).toString()) as AuditEvent),
+    )
+  }
+  const targets = async (id: number) => (await stored(id)).map(({ target }) => target)
+  return { cluster, key, audit, record, drained, topic: topic(1)!, stored, targets }
+}
+
+test('with full disks, keys can still be changed; events wait, and the excess is counted', async (t) => {
+  const { cluster, key, audit, record, drained, targets } = await scene(t)
+  for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
+  await cluster.pass(6_000)
+  for (let count = 0; count < BUFFER_MAX.events + 7; count++) record(1, String(count))
+  await cluster.finish(cluster.services(1).access.createKey(KEY, BY))
+  await cluster.finish(cluster.services(1).access.revokeKey(key.id, undefined, BY))
+  await cluster.pass(3_000)
+  assert.deepEqual([audit(1).bufferedCount, audit(1).lostCount], [BUFFER_MAX.events, 7])
+  assert.equal(cluster.broker(1).warnings.filter((warning) => warning.includes('buffer is full')).length, 1)
+  for (const broker of cluster.brokers) broker.space = { freeBytes: 2 ** 40, full: false }
+  await drained(1)
+  const expected = Array.from({ length: BUFFER_MAX.events }, (_, count) => String(count))
+  assert.deepEqual(await targets(1), ['first', ...expected])
+})
+
+test('an append whose reply is lost is stored once, even if more events have arrived', async (t) => {
+  const { cluster, record, drained, targets } = await scene(t)
+  const { log } = cluster.services(1)
+  const append = log.append.bind(log)
+  const lossy = t.mock.method(log, 'append', async (...request: Parameters<typeof append>) => {
+    await append(...request)
+    throw new Error('The reply was lost.')
+  })
+  record(1, 'a')
+  await cluster.until(() => assert.equal(lossy.mock.callCount(), 2))
+  record(1, 'b')
+  lossy.mock.restore()
+  await drained(1)
+  assert.deepEqual(await targets(1), ['first', 'a', 'b'])
+})
+
+test('records an unsafe recovery and the replacement of a store once each', async (t) => {
+  const { cluster, drained, stored } = await scene(t)
+  const recoveries = async (id: number) =>
+    (await stored(id)).slice(1).map(({ event, target }) => `${event} ${target}`)
+  await cluster.kill(3)
+  cluster.wipe(3)
+  await cluster.open(3)
+  await cluster.until(() => assert.equal(cluster.broker(3).engine.metadata.operations()[0]?.state, 'done'), {
+    withinMs: 60_000,
+  })
+  await cluster.allReady()
+  await drained(3)
+  assert.deepEqual(await recoveries(1), ['replace-store /v1/brokers/3'])
+  await cluster.pass(1_000)
+  await continueAlone(cluster, 3)
+  await drained(3)
+  assert.deepEqual(await recoveries(3), ['replace-store /v1/brokers/3', 'unsafe-recover /v1/brokers/3'])
+  assert.match(String((await stored(3)).at(-1)!.changes?.['note']), /^test made broker 3/)
+})
+
+test('a flood of refusals gives a bounded number of events, whose counts add up', () => {
+  const clock = new VirtualClock()
+  const events: AuditEvent[] = []
+  const window = new RefusalWindow(clock, (event) => events.push(event))
+  const refuse = (address: string, target: string) =>
+    window.add({ event: 'getTopic', outcome: 'refused', address, target })
+  for (let count = 0; count < 5_000; count++) refuse('scanner', `/${count}`)
+  assert.equal(events.length, KINDS_MAX.perCaller)
+  refuse('other', '/')
+  refuse('other', '/')
+  assert.equal(events.at(-1)!.address, 'other')
+  for (let count = 0; count < 5_000; count++) refuse(`botnet ${count}`, '/')
+  clock.advance(WINDOW_MS)
+  assert.ok(events.length <= KINDS_MAX.total + 3, String(events.length))
+  assert.equal(
+    events.reduce((sum, { count = 1 }) => sum + count, 0),
+    10_002,
+  )
+  refuse('scanner', '/next')
+  assert.equal(events.at(-1)!.target, '/next')
+})
