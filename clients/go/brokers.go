@@ -7,15 +7,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"synod.dev/client/generated"
 )
 
 const (
@@ -25,8 +22,6 @@ const (
 	tryTimeout = 10 * time.Second
 	// waitMax limits a long poll. The wait of a call is added to its timeouts.
 	waitMax         = time.Minute
-	backoffFirst    = 100 * time.Millisecond
-	backoffMax      = 5 * time.Second
 	problemBytesMax = 1 << 20
 	// callsMax limits concurrent calls. A stream counts only until its response starts.
 	callsMax         = 100
@@ -45,16 +40,17 @@ func WithTriesMax(ctx context.Context, triesMax int) context.Context {
 type brokers struct {
 	urls         []*url.URL
 	http         *http.Client
+	access       *access
 	at           atomic.Int64
 	room         chan struct{}
 	reachability *reachability
 }
 
-func newBrokers(addresses []string, httpClient *http.Client, logger *slog.Logger) (*brokers, error) {
+func newBrokers(addresses []string, httpClient *http.Client, access *access, logger *slog.Logger) (*brokers, error) {
 	if len(addresses) == 0 {
 		return nil, errors.New("a client needs the URL of at least one broker")
 	}
-	made := &brokers{http: httpClient, room: make(chan struct{}, callsMax)}
+	made := &brokers{http: httpClient, access: access, room: make(chan struct{}, callsMax)}
 	made.reachability = newReachability(len(addresses), logger)
 	for _, address := range addresses {
 		parsed, err := url.Parse(strings.TrimRight(address, "/"))
@@ -79,7 +75,7 @@ func (b *brokers) moveOn(from int64) {
 	b.at.CompareAndSwap(from, (from+1)%int64(len(b.urls)))
 }
 
-// Do returns a response with a status below 400. Its body is buffered unless it is a stream. Errors are *Problem or
+// Do returns a response that is neither an error nor a redirect. Its body is buffered unless it is a stream. Errors are *Problem or
 // *NoAnswer. It retries if the broker marks the error as retryable, or if there was no response and the request is
 // idempotent.
 func (b *brokers) Do(request *http.Request) (*http.Response, error) {
@@ -93,7 +89,11 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	mayHaveHappened := false
 	for failures := 1; ; failures++ {
 		at, target := b.current()
-		response, err := b.try(request, target, min(tryTimeout+asked, time.Until(giveUpAt)))
+		var response *http.Response
+		err := b.access.authorized(ctx, isReplayable(request), func(credential *string) (err error) {
+			response, err = b.try(request, credential, target, min(tryTimeout+asked, time.Until(giveUpAt)))
+			return err
+		})
 		if !isUnreachable(err) {
 			b.reachability.reached()
 		}
@@ -103,10 +103,10 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		mayHaveHappened = mayHaveHappened || isUnclear(err)
 		isWorthAnother := canBeSentAgain(request, err)
 		// Also when giving up, so that the next call starts at another broker.
-		if isWorthAnother || isUnclear(err) {
+		if (isWorthAnother && limitedFor(err) == 0) || isUnclear(err) {
 			b.moveOn(at)
 		}
-		wait := max(backoff(failures), min(retryAfter(err), backoffMax))
+		wait := max(backoff(failures), min(retryAfter(err), backoffMax), limitedFor(err))
 		isOver := failures == triesMax || time.Now().Add(wait).After(giveUpAt)
 		willRetry := !isOver && isWorthAnother && ctx.Err() == nil
 		if willRetry {
@@ -134,7 +134,7 @@ func waitOf(asked *url.URL) time.Duration {
 	return min(max(wait, 0), waitMax)
 }
 
-func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Duration) (*http.Response, error) {
+func (b *brokers) try(request *http.Request, credential *string, target *url.URL, timeout time.Duration) (*http.Response, error) {
 	// Not a context with a timeout: that would end streams, whose bodies are read long after this.
 	ctx, cancel := context.WithCancel(request.Context())
 	timer := time.AfterFunc(timeout, cancel)
@@ -150,6 +150,7 @@ func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Durat
 	attempt := request.Clone(httptrace.WithClientTrace(ctx, trace))
 	attempt.URL = addressedTo(target, request.URL)
 	attempt.Host = ""
+	authorize(attempt.Header, credential)
 	if request.GetBody != nil {
 		body, err := request.GetBody()
 		if err != nil {
@@ -169,13 +170,13 @@ func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Durat
 		cancel()
 		return nil, noAnswer(request, target, isConnected.Load(), err)
 	}
-	if response.StatusCode < http.StatusBadRequest && isStream(response) {
+	if !isFailure(response) && isStream(response) {
 		response.Body = &stream{response.Body, cancel}
 		return response, nil
 	}
 	defer cancel()
 	defer response.Body.Close()
-	if response.StatusCode >= http.StatusBadRequest {
+	if isFailure(response) {
 		body, err := io.ReadAll(io.LimitReader(response.Body, problemBytesMax))
 		if err != nil {
 			return nil, noAnswer(request, target, true, err)
@@ -199,6 +200,10 @@ type stream struct {
 func (s *stream) Close() error {
 	s.cancel()
 	return s.ReadCloser.Close()
+}
+
+func isFailure(response *http.Response) bool {
+	return response.StatusCode >= http.StatusMultipleChoices && response.StatusCode != http.StatusNotModified
 }
 
 func isStream(response *http.Response) bool {
@@ -227,73 +232,4 @@ func noAnswer(request *http.Request, target *url.URL, wasSent bool, cause error)
 		return &NoAnswer{Detail: fmt.Sprintf("%s did not answer.", target.Redacted()), WasSent: true, Cause: cause}
 	}
 	return &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", target.Redacted()), Cause: cause}
-}
-
-func isUnclear(err error) bool {
-	switch err := err.(type) {
-	case *Problem:
-		return err.SideEffectsPossible()
-	case *NoAnswer:
-		return err.WasSent
-	}
-	return true
-}
-
-func canBeSentAgain(request *http.Request, err error) bool {
-	if request.Body != nil && request.Body != http.NoBody && request.GetBody == nil {
-		return false
-	}
-	switch err := err.(type) {
-	case *Problem:
-		isWorthAnother := err.Retryable || err.Code == generated.ErrorCodeOutcomeUnknown
-		return isWorthAnother && (!err.SideEffectsPossible() || isHarmlessTwice(request))
-	case *NoAnswer:
-		return !err.WasSent || isHarmlessTwice(request)
-	}
-	return false
-}
-
-// isHarmlessTwice reports whether the request is idempotent.
-func isHarmlessTwice(request *http.Request) bool {
-	switch request.Method {
-	case http.MethodGet, http.MethodHead, http.MethodPut:
-		return true
-	}
-	return request.Header.Get("Idempotency-Key") != "" || request.Header.Get("Producer-Id") != ""
-}
-
-// asUnclear marks side effects as possible, because an earlier attempt may have succeeded.
-func asUnclear(err error) error {
-	switch err := err.(type) {
-	case *Problem:
-		err.SideEffects = "possible"
-	case *NoAnswer:
-		err.WasSent = true
-	}
-	return err
-}
-
-func retryAfter(err error) time.Duration {
-	if problem, ok := err.(*Problem); ok {
-		return problem.RetryAfter()
-	}
-	return 0
-}
-
-// backoff returns the delay after the nth consecutive failure (from 1): exponential, with jitter.
-func backoff(failures int) time.Duration {
-	full := min(backoffMax, backoffFirst<<min(failures-1, 10))
-	return full/2 + rand.N(full/2)
-}
-
-// sleep returns false if the context ends first.
-func sleep(ctx context.Context, duration time.Duration) bool {
-	timer := time.NewTimer(duration)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -27,6 +27,7 @@ import (
 // *NoAnswer. Without a deadline in the context, they give up after 30 seconds.
 type Client struct {
 	http    *http.Client
+	access  *access
 	logger  *slog.Logger
 	brokers *brokers
 	api     *generated.ClientWithResponses
@@ -51,12 +52,15 @@ func WithLogger(logger *slog.Logger) Option {
 func New(addresses []string, options ...Option) (*Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = callsMax
-	client := &Client{http: &http.Client{Transport: transport}}
+	client := &Client{http: &http.Client{Transport: transport}, access: newAccess()}
 	for _, option := range options {
 		option(client)
 	}
-	var err error
-	client.brokers, err = newBrokers(addresses, client.http, client.logger)
+	secured, err := client.access.secure(client.http)
+	if err != nil {
+		return nil, err
+	}
+	client.brokers, err = newBrokers(addresses, secured, client.access, client.logger)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func (c *connector) broker() *url.URL {
 
 func (c *connector) open(subscribe subscribeFrame) *session {
 	c.isSubscribed = false
-	return openSession(c.brokers.http, c.broker(), subscribe)
+	return openSession(c.brokers, c.broker(), subscribe)
 }
 
 func (c *connector) subscribed() {
@@ -38,7 +38,7 @@ func (c *connector) moveOn(ctx context.Context, err error) error {
 	}
 	c.brokerIndex = (c.brokerIndex + 1) % len(c.brokers.urls)
 	c.failures++
-	if !sleep(ctx, backoff(c.failures)) {
+	if !sleep(ctx, max(backoff(c.failures), limitedFor(err))) {
 		return ctx.Err()
 	}
 	return nil

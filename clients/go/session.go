@@ -59,7 +59,10 @@ type creditFrame struct {
 // session is one WebSocket with one subscription and its buffered frames. A goroutine opens it and reads continuously.
 // So pings are answered even for a slow consumer, and a consumer with short timeouts still gets connected.
 type session struct {
-	credit Credit
+	brokers *brokers
+	// credential is what the broker last got.
+	credential atomic.Pointer[string]
+	credit     Credit
 	// socket is set before the first frame is delivered.
 	socket atomic.Pointer[websocket.Conn]
 	// frames has room for all that the credit allows, so reading never waits for the consumer. A group needs no room,
@@ -74,21 +77,26 @@ type session struct {
 }
 
 // openSession starts to connect. Errors are reported by next.
-func openSession(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) *session {
+func openSession(brokers *brokers, broker *url.URL, subscribe subscribeFrame) *session {
 	// Room for the subscribed frame, and at worst one frame per record.
-	made := &session{credit: subscribe.Credit, frames: make(chan *serverFrame, subscribe.Credit.Records+1)}
+	made := &session{brokers: brokers, credit: subscribe.Credit, frames: make(chan *serverFrame, subscribe.Credit.Records+1)}
 	made.life, made.close = context.WithCancel(context.Background())
 	go func() {
 		defer close(made.frames)
 		defer made.close()
-		made.end = made.run(httpClient, broker, subscribe)
+		made.end = made.run(broker, subscribe)
 	}()
 	return made
 }
 
 // run returns the error that ended the session.
-func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) error {
-	socket, err := dial(s.life, httpClient, broker)
+func (s *session) run(broker *url.URL, subscribe subscribeFrame) error {
+	var socket *websocket.Conn
+	err := s.brokers.access.authorized(s.life, true, func(credential *string) (err error) {
+		s.credential.Store(credential)
+		socket, err = dial(s.life, s.brokers.http, broker, credential)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -101,16 +109,17 @@ func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscr
 }
 
 // dial fails with a *Problem if the handshake is rejected, and with a *NoAnswer if there is no response.
-func dial(ctx context.Context, httpClient *http.Client, broker *url.URL) (*websocket.Conn, error) {
+func dial(ctx context.Context, httpClient *http.Client, broker *url.URL, credential *string) (*websocket.Conn, error) {
 	opening, stopOpening := context.WithTimeout(ctx, openTimeout)
 	defer stopOpening()
 	socket, response, err := websocket.Dial(opening, broker.String()+"/v1/ws", &websocket.DialOptions{
 		HTTPClient:      httpClient,
+		HTTPHeader:      authorize(http.Header{}, credential),
 		Subprotocols:    []string{subprotocol},
 		CompressionMode: websocket.CompressionDisabled,
 	})
 	if err != nil {
-		if response != nil && response.StatusCode >= http.StatusBadRequest {
+		if response != nil && isFailure(response) {
 			body, _ := io.ReadAll(response.Body)
 			return nil, problemOf(response.StatusCode, body, broker.Redacted())
 		}
@@ -177,7 +186,7 @@ func (s *session) read(isGroup bool) error {
 	for {
 		frame, err := s.readFrame()
 		if err == nil {
-			err = endOf(frame)
+			err = s.keepAccess(frame, endOf(frame))
 		}
 		if err != nil {
 			return err

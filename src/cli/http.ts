@@ -51,6 +51,10 @@ export class ProblemError extends CommandError {
   }
 }
 
+export function isUnauthenticated(error: unknown): boolean {
+  return error instanceof ProblemError && error.status === 401
+}
+
 /** The broker's general hints about access are written for HTTP clients. */
 function hintOf({ code, scope = '', hint }: Problem): string | undefined {
   if (code === 'forbidden' && scope !== '' && hint?.includes('synod issuer') !== true)

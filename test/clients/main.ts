@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { runAccessCases } from './runner/access-cases.ts'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
 import { runGroupCases } from './runner/group-cases.ts'
@@ -11,15 +12,18 @@ import { isLanguage, LANGUAGES, prepare, type Language } from './runner/language
 import { runScript, type ScriptRun } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
-const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups]
+const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--access]
 Runs the conformance script of each client, or of those that are named, against three brokers of its own;
 then the programs in their READMEs and in docs/recipes.md.
 --repeat N: so often, each time with new brokers.
 --all-required: a language whose toolchain is not here fails, instead of being named.
---groups: only the cases of consumer groups.`
+--groups: only the cases of consumer groups.
+--access: only the cases of keys, tokens, TLS and limits.`
 
 /** Longer than any case waits for anything, on a busy machine too. */
 const SILENCE_MS = 180_000
+
+type Parts = Readonly<Record<'script' | 'groups' | 'access', boolean>>
 
 interface Row {
   readonly language: Language
@@ -35,6 +39,7 @@ async function main(): Promise<number> {
       repeat: { type: 'string', default: '1' },
       'all-required': { type: 'boolean', default: false },
       groups: { type: 'boolean', default: false },
+      access: { type: 'boolean', default: false },
     },
   })
   const languages = positionals.filter(isLanguage)
@@ -43,13 +48,15 @@ async function main(): Promise<number> {
     console.error(USAGE)
     return 2
   }
+  const isAll = !values.groups && !values.access
+  const parts = { script: isAll, groups: isAll || values.groups, access: isAll || values.access }
   const rows: Row[] = []
   for (const language of languages.length === 0 ? LANGUAGES : languages)
-    rows.push(await rowOf(language, repeats, values['all-required'], values.groups))
-  const documentsPass = values.groups || runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
+    rows.push(await rowOf(language, repeats, values['all-required'], parts))
+  const documentsPass = !isAll || runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
   console.log('')
   for (const { language, text } of rows) console.log(`${language.padEnd(12)}${text}`)
-  if (!values.groups) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
+  if (isAll) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
   return rows.some(({ isFailed }) => isFailed) || !documentsPass ? 1 : 0
 }
 
@@ -61,7 +68,7 @@ function runDocuments(languages: readonly Language[]): boolean {
   return spawnSync(process.execPath, ['--test', '--test-reporter=spec', ...paths], { env, stdio: 'inherit' }).status === 0
 }
 
-async function rowOf(language: Language, repeats: number, isRequired: boolean, onlyGroups: boolean): Promise<Row> {
+async function rowOf(language: Language, repeats: number, isRequired: boolean, parts: Parts): Promise<Row> {
   const prepared = prepare(language)
   if (prepared.kind !== 'ready') {
     const isFailed = prepared.kind === 'failed' || isRequired
@@ -71,7 +78,7 @@ async function rowOf(language: Language, repeats: number, isRequired: boolean, o
   let caseCount = 0
   let faultCount = 0
   for (let round = 0; round < repeats; round++) {
-    const { cases, faults } = await runRound(language, prepared.program, onlyGroups)
+    const { cases, faults } = await runRound(language, prepared.program, parts)
     passedCount += cases.filter(({ isPassed }) => isPassed).length
     caseCount += cases.length
     faultCount += faults.length
@@ -82,20 +89,12 @@ async function rowOf(language: Language, repeats: number, isRequired: boolean, o
 }
 
 /** Every round has brokers of its own. Their logs are kept when something failed. */
-async function runRound(language: Language, program: string, onlyGroups: boolean): Promise<ScriptRun> {
+async function runRound(language: Language, program: string, parts: Parts): Promise<ScriptRun> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
-  const cluster = await ConformanceCluster.start(folder)
-  const stub = await startStubBroker()
   const onCase = (result: CaseResult): void => say(language, result)
-  let run: ScriptRun = { cases: [], faults: [] }
-  try {
-    const command = ['sh', program, cluster.urls.join(','), stub.url] as const
-    if (!onlyGroups) run = await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS, onCase })
-    run = { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase))] }
-  } finally {
-    stub.stop()
-    await cluster.stop()
-  }
+  const open = parts.script || parts.groups ? await runOnOpenCluster(program, folder, parts, onCase) : { cases: [], faults: [] }
+  const secured = parts.access ? await runAccessCases(program, join(folder, 'access'), onCase) : []
+  const run = { ...open, cases: [...open.cases, ...secured] }
   for (const fault of run.faults) console.log(`${language.padEnd(12)}${fault}`)
   const hasFailed = run.faults.length > 0 || run.cases.some(({ isPassed }) => !isPassed)
   if (hasFailed) console.log(`${language.padEnd(12)}The brokers' logs and data are in ${folder}.`)
@@ -103,9 +102,27 @@ async function runRound(language: Language, program: string, onlyGroups: boolean
   return run
 }
 
+async function runOnOpenCluster(
+  program: string,
+  folder: string,
+  parts: Parts,
+  onCase: (result: CaseResult) => void,
+): Promise<ScriptRun> {
+  const cluster = await ConformanceCluster.start(folder)
+  const stub = await startStubBroker()
+  try {
+    const command = ['sh', program, cluster.urls.join(','), stub.url] as const
+    const run = parts.script ? await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS, onCase }) : { cases: [], faults: [] }
+    return { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase))] }
+  } finally {
+    stub.stop()
+    await cluster.stop()
+  }
+}
+
 function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult): void {
   const outcome = isPassed ? `passed (${Math.round(tookMs)} ms)` : `FAILED: ${detail}`
-  console.log(`${language.padEnd(12)}${name.padEnd(15)}${outcome}`)
+  console.log(`${language.padEnd(12)}${name.padEnd(16)}${outcome}`)
 }
 
 // Each broker and worker has an exit handler.

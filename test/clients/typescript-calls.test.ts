@@ -130,6 +130,7 @@ test('a long poll extends the timeout of its call', async (t) => {
       return new Promise((resolve) => answers.push(resolve))
     }
     const page = createSynodClient(URL_OF_NOBODY, { fetch }).get(`/v1/topics/t/records?from=latest${wait}`)
+    await new Promise((resolve) => setImmediate(resolve))
     t.mock.timers.tick(tryMs - 1)
     assert.equal(tries[0]?.aborted, false, wait)
     t.mock.timers.tick(1)

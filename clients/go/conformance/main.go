@@ -15,6 +15,10 @@ func main() {
 		runWorker(os.Args[2:])
 		return
 	}
+	if len(os.Args) == 5 && os.Args[1] == "caller" {
+		runCaller(os.Args[2:])
+		return
+	}
 	if len(os.Args) != 3 {
 		log.Fatal("Arguments: the brokers' URLs, with commas, and the stub's.")
 	}

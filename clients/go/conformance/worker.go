@@ -29,11 +29,16 @@ func runWorker(args []string) {
 	w := &worker{client: must(synod.New(strings.Split(args[0], ","))), topic: args[1]}
 	ctx, stop := context.WithCancel(context.Background())
 	go w.readCommands(stop)
+	sayEnd(w.run(ctx, synod.GroupMode(args[2]), args[3], strings.Join(args[4:], "")))
+}
+
+func sayEnd(err error) {
 	var problem *synod.Problem
-	switch err := w.run(ctx, synod.GroupMode(args[2]), args[3], strings.Join(args[4:], "")); {
+	switch {
 	case err == nil:
 		fmt.Println("end")
 	case errors.As(err, &problem):
+		log.Print(err)
 		fmt.Println("end", problem.Code)
 	default:
 		log.Print(err)

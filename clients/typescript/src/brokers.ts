@@ -1,4 +1,5 @@
-import { isUnreachable, NoAnswer, problemOf, SynodProblem } from './problem.ts'
+import type { Access } from './access.ts'
+import { isExpired, isUnreachable, NoAnswer, problemOf, SynodProblem } from './problem.ts'
 import { reasonOf, type Reachability } from './reachability.ts'
 
 const BACKOFF_FIRST_MS = 100
@@ -27,6 +28,7 @@ export interface BrokerRequest {
 export class Brokers {
   readonly #urls: readonly string[]
   readonly #fetch: typeof fetch
+  readonly #access: Access
   /** Per attempt, plus any long poll. Longer than a broker needs to report outcome-unknown. */
   readonly #tryMs: number
   readonly #reachability: Reachability | undefined
@@ -34,7 +36,7 @@ export class Brokers {
 
   constructor(
     urls: string | readonly string[],
-    options: { readonly fetch?: typeof fetch | undefined; readonly tryMs?: number | undefined } = {},
+    options: { readonly fetch?: typeof fetch | undefined; readonly tryMs?: number | undefined; readonly access: Access },
     reachability?: Reachability,
   ) {
     this.#urls = (typeof urls === 'string' ? [urls] : urls).map((url) => url.replace(/\/+$/, ''))
@@ -44,6 +46,7 @@ export class Brokers {
         throw new TypeError(`'${url}' is not the URL of a broker, like http://localhost:8080.`)
     }
     this.#fetch = options.fetch ?? ((input, init) => fetch(input, init))
+    this.#access = options.access
     this.#tryMs = options.tryMs ?? 10_000
     this.#reachability = reachability
   }
@@ -58,21 +61,23 @@ export class Brokers {
     if (this.current === from) this.#at = (this.#at + 1) % this.#urls.length
   }
 
-  /** The answer of a broker, with a status below 400. Rejects with SynodProblem, NoAnswer, or the signal's reason. */
+  /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoAnswer, or the signal's reason. */
   async request(request: BrokerRequest): Promise<Response> {
+    // Any other path could change the host, which would then get the credentials.
+    if (!request.path.startsWith('/')) throw new TypeError("A path must begin with '/', like /v1/topics.")
     const giveUpAtMs = Date.now() + request.timeoutMs
     let mayHaveHappened = false
     for (let failures = 1; ; failures++) {
       const url = this.current
       try {
-        const response = await this.#once(url, request, giveUpAtMs - Date.now())
+        const response = await this.#authorized(url, request, giveUpAtMs)
         this.#reachability?.reached()
         return response
       } catch (error) {
         if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
         // Also when giving up, so that the next call starts at another broker.
-        if (isUnclear(error) || (error instanceof SynodProblem && error.problem.retryable)) this.moveOn(url)
+        if (isUnclear(error) || (error instanceof SynodProblem && error.problem.retryable && !isLimited(error))) this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
         const isOver = failures === request.triesMax || Date.now() + pauseMs > giveUpAtMs
@@ -84,7 +89,19 @@ export class Brokers {
     }
   }
 
-  async #once(url: string, request: BrokerRequest, leftMs: number): Promise<Response> {
+  /** Sends the request once more if its token has expired. */
+  async #authorized(url: string, request: BrokerRequest, giveUpAtMs: number): Promise<Response> {
+    const credential = await this.#access.credential()
+    try {
+      return await this.#once(url, request, credential, giveUpAtMs - Date.now())
+    } catch (error) {
+      if (!isExpired(error) || !this.#access.canRenew) throw error
+    }
+    this.#access.expire(credential)
+    return this.#once(url, request, await this.#access.credential(), giveUpAtMs - Date.now())
+  }
+
+  async #once(url: string, request: BrokerRequest, credential: string | undefined, leftMs: number): Promise<Response> {
     const { signal } = request
     signal?.throwIfAborted()
     const abort = new AbortController()
@@ -95,8 +112,8 @@ export class Brokers {
       Math.max(1, Math.min(this.#tryMs + waitMsOf(request.path), leftMs)),
     )
     try {
-      const response = await this.#answer(url, request, abort.signal)
-      if (response.status >= 400) throw await problemOf(response)
+      const response = await this.#answer(url, request, credential, abort.signal)
+      if (!response.ok) throw await problemOf(response)
       if (request.bodyForm === 'stream') return response
       // The timeout also covers reading the body.
       const body = response.status === 204 ? null : await response.arrayBuffer().catch(noAnswer(url))
@@ -107,15 +124,18 @@ export class Brokers {
     }
   }
 
-  #answer(url: string, request: BrokerRequest, signal: AbortSignal): Promise<Response> {
+  #answer(url: string, request: BrokerRequest, credential: string | undefined, signal: AbortSignal): Promise<Response> {
     const { method, path, headers = {}, body } = request
-    const init: RequestInit = {
+    const init = {
       method,
-      headers: { ...headers },
+      headers: credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
+      // A redirect could lead to plain HTTP, or to a host that is no broker.
+      redirect: credential === undefined ? 'follow' : 'manual',
       signal,
+      ...this.#access.trust,
       ...(body === undefined ? {} : { body }),
     }
-    return this.#fetch(url + path, init).catch(noAnswer(url))
+    return this.#fetch(url + path, init as RequestInit).catch(noAnswer(url))
   }
 }
 
@@ -151,9 +171,14 @@ function mayRepeat(error: unknown, isRepeatable: boolean): boolean {
   return retryable
 }
 
-function retryAfterMsOf(error: unknown): number {
-  const wantedMs = error instanceof SynodProblem ? error.problem.retryAfterMs : undefined
-  return Math.min(wantedMs ?? 0, BACKOFF_MS_MAX)
+/** A caller over its limit waits for the whole retry delay, at the same broker. */
+export function isLimited(error: unknown): boolean {
+  return error instanceof SynodProblem && error.problem.status === 429
+}
+
+export function retryAfterMsOf(error: unknown): number {
+  const wantedMs = error instanceof SynodProblem ? (error.problem.retryAfterMs ?? 0) : 0
+  return isLimited(error) ? wantedMs : Math.min(wantedMs, BACKOFF_MS_MAX)
 }
 
 /** Returns the delay after the nth consecutive failure (from 1): exponential, with jitter. */

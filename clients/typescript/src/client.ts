@@ -1,3 +1,4 @@
+import { Access, type AccessOptions } from './access.ts'
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
 import { base64Of } from './frames.ts'
 import { consume, work, type ConsumeOptions, type Handler, type WorkOptions } from './groups/consume.ts'
@@ -16,11 +17,11 @@ import type {
   TopicSpec,
 } from './options.ts'
 import { Reachability } from './reachability.ts'
-import { placesOf } from './records.ts'
-import type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
+import { placesOf, type Receipt, type RecordBatch, type RecordInput, type RecordPage, type SynodRecord } from './records.ts'
 import { stream } from './stream.ts'
-import { eachBatch, eachRecord, type BatchOptions, type SubscribeOptions } from './subscribe.ts'
+import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } from './subscribe.ts'
 
+export type { AccessOptions } from './access.ts'
 export type { Credit, Failure, GroupMode } from './frames.ts'
 export type { ConsumeOptions, Handler, WorkOptions } from './groups/consume.ts'
 export { LeaseLost, type GroupRecord } from './groups/lease.ts'
@@ -30,7 +31,8 @@ export { NoAnswer, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
-export type { BatchOptions, SubscribeOptions } from './subscribe.ts'
+export type BatchOptions = Omit<EachBatchOptions, 'access'>
+export type SubscribeOptions = Omit<EachRecordOptions, 'access'>
 
 /** Calls reject with SynodProblem for an error from a broker, and with NoAnswer if no broker responded. */
 export interface SynodClient {
@@ -103,7 +105,8 @@ export function createSynodClient(
   options: ClientOptions = {},
 ): SynodClient {
   const reachability = new Reachability(urls, options.onWarning)
-  const brokers = new Brokers(urls, options, reachability)
+  const access = new Access(options)
+  const brokers = new Brokers(urls, { ...options, access }, reachability)
   const { fetch, WebSocket } = options
   /** Every request of this client is safe to repeat. */
   const send = (
@@ -174,19 +177,19 @@ export function createSynodClient(
       const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
       return stream(brokers, { path, headers: readHeaders(more), follow, timeoutMs, signal })
     },
-    subscribe: (topic, more = {}) => eachRecord({ fetch, WebSocket, ...more, urls, topic }, reachability),
-    subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic }, reachability),
-    consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic }, reachability),
-    work: (topic, more, handler) => work({ fetch, WebSocket, ...more, urls, topic }, reachability, handler),
+    subscribe: (topic, more = {}) => eachRecord({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    work: (topic, more, handler) => work({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
     get,
   }
 }
 
 /** `SynodClient.subscribe` without a client. */
 export function subscribe(
-  options: SubscribeOptions & Pick<ClientOptions, 'onWarning'>,
+  options: SubscribeOptions & AccessOptions & Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<SynodRecord, void, void> {
-  return eachRecord(options, new Reachability(options.urls, options.onWarning))
+  return eachRecord({ ...options, access: new Access(options) }, new Reachability(options.urls, options.onWarning))
 }
 
 function pathOf(topic: string): string {

@@ -1,5 +1,6 @@
-import { backoffMs, Brokers, pause } from './brokers.ts'
-import { isUnreachable, NoAnswer, SynodProblem } from './problem.ts'
+import type { Access } from './access.ts'
+import { backoffMs, Brokers, isLimited, pause, retryAfterMsOf } from './brokers.ts'
+import { isExpired, isUnreachable, NoAnswer, SynodProblem } from './problem.ts'
 import type { Reachability } from './reachability.ts'
 import { FrameSocket, type SessionEnd, type SocketListener, type WebSocketConstructor } from './socket.ts'
 
@@ -12,6 +13,7 @@ export interface ConnectorOptions {
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
   readonly fetch?: typeof fetch | undefined
+  readonly access: Access
 }
 
 /** A live broker responds well within this time. */
@@ -28,7 +30,7 @@ export class Connector {
   constructor(options: ConnectorOptions, reachability: Reachability) {
     this.#options = options
     this.#reachability = reachability
-    this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS })
+    this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS, access: options.access })
     const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
     if (constructor === undefined)
       throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
@@ -40,7 +42,7 @@ export class Connector {
   }
 
   open(listener: SocketListener): FrameSocket {
-    return new FrameSocket(this.#WebSocket, this.url, listener)
+    return new FrameSocket({ WebSocket: this.#WebSocket, url: this.url, access: this.#options.access, warn: this.#reachability.warn }, listener)
   }
 
   resetBackoff(): void {
@@ -50,23 +52,34 @@ export class Connector {
   /** Switches to the next broker and backs off. Throws if reconnecting cannot help. */
   async recover(end: SessionEnd): Promise<void> {
     const { url } = this
-    if (end.kind === 'failed' && !isWorthAnother(end.error)) throw end.error
-    if (end.kind === 'never-open') await this.#diagnose(url)
+    let error: unknown = end.kind === 'failed' ? end.error : undefined
+    if (end.kind === 'never-open') error = await this.#diagnose(url, end.credential)
+    else if (isExpired(error)) error = await this.#probe()
+    if (error !== undefined && !isWorthAnother(error)) throw error
     this.#brokers.moveOn(url)
-    await pause(backoffMs(++this.#failures), this.#options.signal).catch(() => undefined)
+    const pauseMs = Math.max(backoffMs(++this.#failures), isLimited(error) ? retryAfterMsOf(error) : 0)
+    await pause(pauseMs, this.#options.signal).catch(() => undefined)
   }
 
   /** A browser hides why a handshake was refused; a plain request is refused for the same reason. */
-  async #diagnose(url: string): Promise<void> {
+  async #diagnose(url: string, sent: string | undefined): Promise<unknown> {
+    const error = await this.#probe()
+    if (isUnreachable(error)) this.#reachability.failed(url, error.message)
+    if (error !== undefined || this.#options.signal?.aborted === true) return error
+    const isRenewed = sent !== (await this.#options.access.credential().catch(() => undefined))
+    if (!isRenewed) this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
+    return undefined
+  }
+
+  /** Returns the error of a plain request. Like any request, it replaces an expired token, and fails if that does not help. */
+  async #probe(): Promise<unknown> {
     const path = `/v1/topics/${encodeURIComponent(this.#options.topic)}`
     const { signal } = this.#options
     try {
       await this.#brokers.request({ method: 'GET', path, isRepeatable: true, timeoutMs: TRY_MS, triesMax: 1, signal })
-      this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
+      return undefined
     } catch (error) {
-      if (signal?.aborted === true) return
-      if (!isWorthAnother(error)) throw error
-      if (isUnreachable(error)) this.#reachability.failed(url, error.message)
+      return signal?.aborted === true ? undefined : error
     }
   }
 }

@@ -56,6 +56,7 @@ export type ClientFrame =
   | ({ readonly type: 'ack'; readonly id?: string; readonly sid: string } & Ack)
   | { readonly type: 'release'; readonly sid: string; readonly partitions: readonly Claim[] }
   | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest: 'released' | undefined }
+  | { readonly type: 'auth'; readonly id: string; readonly token: string }
   | { readonly type: 'ping' }
 
 export interface RecordsFrame {
@@ -91,8 +92,8 @@ export type ServerFrame =
   | { readonly type: 'heartbeat'; readonly subs: readonly { readonly leaseMs?: number }[] }
   | { readonly type: 'reset'; readonly lost: number }
   | { readonly type: 'goaway' }
-  | { readonly type: 'error'; readonly problem: Problem }
-  | { readonly type: 'welcome' | 'pong' | 'end' }
+  | { readonly type: 'error'; readonly id?: string; readonly problem: Problem }
+  | { readonly type: 'welcome' | 'authenticated' | 'expiring' | 'pong' | 'end' }
 
 const LENGTH_BYTES = 4
 /** Arguments of one call; more would not fit on the stack. */

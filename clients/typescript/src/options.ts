@@ -1,8 +1,9 @@
+import type { AccessOptions } from './access.ts'
 import type { GroupRecord } from './groups/lease.ts'
 import type { Receipt } from './records.ts'
 import type { WebSocketConstructor } from './socket.ts'
 
-export interface ClientOptions {
+export interface ClientOptions extends AccessOptions {
   readonly fetch?: typeof fetch | undefined
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined

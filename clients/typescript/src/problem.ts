@@ -58,6 +58,10 @@ export function isProblem(value: unknown): value is Problem {
   return typeof value === 'object' && value !== null && 'code' in value && typeof value.code === 'string'
 }
 
+export function isExpired(error: unknown): boolean {
+  return error instanceof SynodProblem && error.code === 'token-expired'
+}
+
 /** Nothing answered, or only a proxy in front of the broker did. */
 export function isUnreachable(error: unknown): error is Error {
   return error instanceof NoAnswer || (error instanceof SynodProblem && error.code === 'unexpected-answer')

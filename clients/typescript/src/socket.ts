@@ -1,3 +1,4 @@
+import type { Access } from './access.ts'
 import { decodeFrame, encodeFrame, SUBPROTOCOL, type ClientFrame, type ServerFrame } from './frames.ts'
 import { SynodProblem } from './problem.ts'
 
@@ -17,7 +18,7 @@ export type WebSocketConstructor = new (url: string, protocol: string) => WebSoc
 
 /** Why a session ended, including a missing topic or a trimmed position. */
 export type SessionEnd =
-  | { readonly kind: 'never-open' }
+  | { readonly kind: 'never-open'; readonly credential: string | undefined }
   | { readonly kind: 'broken' }
   | { readonly kind: 'failed'; readonly error: Error }
 
@@ -28,8 +29,17 @@ export interface SocketListener {
   onEnd(end: SessionEnd): void
 }
 
+export interface SocketOptions {
+  readonly WebSocket: WebSocketConstructor
+  readonly url: string
+  readonly access: Access
+  readonly warn: (message: string) => void
+}
+
 /** Each socket carries one subscription, with this id. */
 export const SID = 'a'
+/** The id of an `auth` frame that renews the token. If it fails, the session continues until the old token expires. */
+const RENEWAL_ID = 'renewal'
 /** Unlike a normal close, this code lets a consumer keep its leases. A browser cannot just break a connection. */
 const WILL_RECONNECT = 4_000
 /** A live broker sends its first frame well within this time. */
@@ -42,26 +52,20 @@ function isFinal(code: number): boolean {
 
 /** One WebSocket that carries session frames. It ends at the first `error` or `goaway`. */
 export class FrameSocket {
-  readonly #socket: WebSocketLike
+  readonly #options: SocketOptions
   readonly #listener: SocketListener
+  #socket: WebSocketLike | undefined
+  #credential: string | undefined
   #hasOpened = false
   #hasEnded = false
 
-  constructor(WebSocket: WebSocketConstructor, url: string, listener: SocketListener) {
+  constructor(options: SocketOptions, listener: SocketListener) {
+    this.#options = options
     this.#listener = listener
-    this.#socket = new WebSocket(`${url.replace(/^http/, 'ws')}/v1/ws`, SUBPROTOCOL)
-    this.#socket.binaryType = 'arraybuffer'
-    this.#socket.onopen = () => {
-      this.#hasOpened = true
-      listener.onOpen()
-    }
-    this.#socket.onmessage = (event: { readonly data: unknown }) => this.#receive(event.data)
-    this.#socket.onclose = ({ code, reason = '' }: { readonly code: number; readonly reason?: string }) => {
-      if (isFinal(code)) this.fail(new Error(`The broker ended the session with ${code} ${reason}.`))
-      else this.drop()
-    }
-    // The close event follows and has the details.
-    this.#socket.onerror = () => undefined
+    options.access
+      .credential()
+      .then((credential) => this.#connect(credential), () => this.drop())
+      .catch((error: Error) => this.fail(error))
   }
 
   get hasOpened(): boolean {
@@ -69,12 +73,12 @@ export class FrameSocket {
   }
 
   send(frame: ClientFrame): void {
-    if (!this.#hasEnded) this.#socket.send(encodeFrame(frame))
+    if (!this.#hasEnded) this.#socket?.send(encodeFrame(frame))
   }
 
   /** Closes the socket in order to reconnect. */
   drop(): void {
-    this.#end({ kind: this.#hasOpened ? 'broken' : 'never-open' }, WILL_RECONNECT)
+    this.#end(this.#hasOpened ? { kind: 'broken' } : { kind: 'never-open', credential: this.#credential }, WILL_RECONNECT)
   }
 
   fail(error: Error): void {
@@ -85,12 +89,48 @@ export class FrameSocket {
     this.#end({ kind: 'broken' }, 1_000)
   }
 
+  #connect(credential: string | undefined): void {
+    if (this.#hasEnded) return
+    this.#credential = credential
+    const { socket, hasHeader } = openSocket(this.#options, credential)
+    this.#socket = socket
+    socket.binaryType = 'arraybuffer'
+    socket.onopen = () => {
+      this.#hasOpened = true
+      if (credential !== undefined && !hasHeader) this.send({ type: 'auth', id: 'auth', token: credential })
+      this.#listener.onOpen()
+    }
+    socket.onmessage = (event: { readonly data: unknown }) => this.#receive(event.data)
+    socket.onclose = ({ code, reason = '' }: { readonly code: number; readonly reason?: string }) => {
+      if (isFinal(code)) this.fail(new Error(`The broker ended the session with ${code} ${reason}.`))
+      else this.drop()
+    }
+    // Node's own WebSocket sends no close event after a failed handshake. Later, that event follows and has the details.
+    socket.onerror = () => {
+      if (!this.#hasOpened) this.drop()
+    }
+  }
+
+  async #renew(): Promise<void> {
+    const { access } = this.#options
+    if (!access.canRenew) return
+    access.expire(this.#credential)
+    this.#credential = await access.credential()
+    this.send({ type: 'auth', id: RENEWAL_ID, token: this.#credential ?? '' })
+  }
+
+  #warnOfRenewal({ message }: Error): void {
+    this.#options.warn(`The token of a session was not renewed. ${message}`)
+  }
+
   #receive(data: unknown): void {
     if (this.#hasEnded) return
     try {
       if (!(data instanceof ArrayBuffer)) throw new TypeError('Unexpected text message.')
       const frame = decodeFrame(data)
       if (frame.type === 'goaway') this.drop()
+      else if (frame.type === 'expiring') this.#renew().catch((error: Error) => this.#warnOfRenewal(error))
+      else if (frame.type === 'error' && frame.id === RENEWAL_ID) this.#warnOfRenewal(new SynodProblem(frame.problem))
       else if (frame.type === 'error') this.fail(new SynodProblem(frame.problem))
       else this.#listener.onFrame(frame)
     } catch {
@@ -102,7 +142,19 @@ export class FrameSocket {
   #end(end: SessionEnd, closeCode: number): void {
     if (this.#hasEnded) return
     this.#hasEnded = true
-    this.#socket.close(closeCode)
+    this.#socket?.close(closeCode)
     this.#listener.onEnd(end)
   }
+}
+
+/** Only `ws` can set a header. The standard WebSocket of browsers and Node needs an `auth` frame instead. */
+function openSocket({ WebSocket, url, access }: SocketOptions, credential: string | undefined) {
+  const address = `${url.replace(/^http/, 'ws')}/v1/ws`
+  const Socket = WebSocket as new (url: string, protocol: unknown, options?: object) => WebSocketLike
+  if ('terminate' in WebSocket.prototype) {
+    const headers = credential === undefined ? {} : { authorization: `Bearer ${credential}` }
+    return { socket: new Socket(address, SUBPROTOCOL, { headers, ca: access.ca }), hasHeader: true }
+  }
+  const protocol = access.ca === undefined ? SUBPROTOCOL : { protocols: SUBPROTOCOL, ...access.trust }
+  return { socket: new Socket(address, protocol), hasHeader: false }
 }

@@ -3,12 +3,12 @@ import type { Credit } from './frames.ts'
 import type { Reachability } from './reachability.ts'
 import type { RecordBatch, SynodRecord } from './records.ts'
 
-export interface SubscribeOptions extends FeedOptions {
+export interface EachRecordOptions extends FeedOptions {
   /** The most that is buffered for a slow consumer. Default: 2,000 records and 2 MiB. */
   readonly credit?: Credit | undefined
 }
 
-export interface BatchOptions extends FeedOptions {
+export interface EachBatchOptions extends FeedOptions {
   /** The most records in a batch. Default: 500. A batch also ends once its keys and values reach 2 MiB. */
   readonly limit?: number | undefined
   /** How long a batch waits for more records after its first. Default: 200 ms. */
@@ -18,7 +18,7 @@ export interface BatchOptions extends FeedOptions {
 const CREDIT: Credit = { records: 2_000, bytes: 2 * 1_024 * 1_024 }
 
 export async function* eachRecord(
-  options: SubscribeOptions,
+  options: EachRecordOptions,
   reachability: Reachability,
 ): AsyncGenerator<SynodRecord, void, void> {
   const feed = new Feed(options, options.credit ?? CREDIT, reachability)
@@ -37,7 +37,7 @@ export async function* eachRecord(
 
 /** Only frames have cursors. The credit is exactly one batch, so no frame crosses the end of a batch. */
 export async function* eachBatch(
-  options: BatchOptions,
+  options: EachBatchOptions,
   reachability: Reachability,
 ): AsyncGenerator<RecordBatch, void, void> {
   const { limit = 500, waitMs = 200 } = options

@@ -10,7 +10,7 @@ export function credential(): string | undefined {
 }
 
 /** Replaces SYNOD_KEY and SYNOD_KEY_FILE. `next` is called for each request. */
-export function useCredential(next: () => string): void {
+export function useCredential(next: () => string | undefined): void {
   source = next
 }
 

@@ -29,6 +29,8 @@ export interface CallerJson extends RightsJson {
   readonly principal: string
   readonly name: string
   readonly isOpen: boolean
+  /** What is left of each limit. */
+  readonly remaining: RightsJson['limits']
 }
 
 const PAGE_KEYS = 1_000
@@ -75,4 +77,10 @@ export function findKey(keys: readonly KeyJson[], text: string): KeyJson {
 
 export function isRealKey({ id }: KeyJson): boolean {
   return id !== ANONYMOUS
+}
+
+/** Whether the cluster has no key, and no issuer except this one. */
+export async function hasNoOtherCredentials(issuer: string | undefined, url: string): Promise<boolean> {
+  const { items } = await callJson<{ items: readonly { name: string }[] }>(url, 'v1/issuers')
+  return items.every(({ name }) => name === issuer) && !(await listKeys(url)).some(isRealKey)
 }

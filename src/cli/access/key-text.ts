@@ -59,7 +59,7 @@ export function behindText(
   )
 }
 
-function limitsText(limits: RightsJson['limits']): string {
+export function limitsText(limits: RightsJson['limits']): string {
   return Object.entries(limits)
     .map(([name, value]) => `${name}=${name.includes('Bytes') ? bytesText(value) : value}`)
     .join('  ')

@@ -8,7 +8,7 @@ let options: ConnectionOptions | undefined
 let dispatcher: Dispatcher | undefined
 
 /** Which certificates this process accepts from brokers. SYNOD_CA_FILE replaces the public CAs, like `curl --cacert`. */
-export function tlsOptions(): ConnectionOptions {
+function tlsOptions(): ConnectionOptions {
   const file = variable('SYNOD_CA_FILE')
   return (options ??= file === undefined ? {} : { ca: readCertificates('SYNOD_CA_FILE', file) })
 }

@@ -1,8 +1,7 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { clusterSecretToken } from '../../access/tokens.ts'
 import { useCredential } from '../access/credentials.ts'
-import { prepareAccess, type DevAccess } from '../dev/admin-key.ts'
+import { prepareAccess, type DevAccess, type DevCluster } from '../dev/admin-key.ts'
 import { lockFolder } from '../dev/folder-lock.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { watchSlowStart } from '../dev/slow-start.ts'
@@ -71,8 +70,8 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   try {
     const { cluster, notes } = await prepareCluster(folder, options)
     notes.forEach((text) => output.note(text))
-    const secret = Buffer.from(cluster.clusterSecret, 'hex')
-    useCredential(() => clusterSecretToken(secret))
+    // SYNOD_KEY may belong to another cluster.
+    useCredential(() => undefined)
     const reporter = options.json === true ? jsonReporter(output) : textReporter(output, options)
     const supervisor = new Supervisor(brokerSpecs(folder, cluster, options), {
       restartDelayMs: options.restart ? RESTART_DELAY_MS : undefined,
@@ -96,7 +95,7 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
     })
     try {
       const access = await Promise.race([
-        bringUp(supervisor, folder, options.host),
+        bringUp(supervisor, { folder, host: options.host, clusterSecret: cluster.clusterSecret }),
         stopRequested.then(() => undefined),
       ]).finally(() => slowStart.stop())
       if (access !== undefined) {
@@ -118,10 +117,10 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
   }
 }
 
-async function bringUp(supervisor: Supervisor, folder: string, host: string): Promise<DevAccess> {
+async function bringUp(supervisor: Supervisor, cluster: Omit<DevCluster, 'urls'>): Promise<DevAccess> {
   await supervisor.start()
   await untilReady(supervisor.running, READY_TIMEOUT_MS)
-  return prepareAccess(() => supervisor.running.map(({ url }) => url), folder, host)
+  return prepareAccess({ ...cluster, urls: () => supervisor.running.map(({ url }) => url) })
 }
 
 interface Reporter {

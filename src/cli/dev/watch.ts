@@ -1,4 +1,5 @@
 import { readCluster, type ClusterJson } from '../commands/cluster.ts'
+import { isUnauthenticated } from '../http.ts'
 
 /** Describes each difference between two views of the cluster. */
 export function changesBetween(before: ClusterJson, after: ClusterJson): string[] {
@@ -36,11 +37,16 @@ export function watchCluster(
 ): Watch {
   let before: ClusterJson | undefined
   const probe = () => readFromAny(urls())
-  return poll({ afterMs: 0, everyMs: options.everyMs }, probe, (after) => {
+  const watch = poll({ afterMs: 0, everyMs: options.everyMs }, probe, (after) => {
     if (after === undefined) return
+    if (after === 'refused') {
+      watch.stop()
+      return options.onChange('the cluster asks for a key, so changes of leaders are not shown here')
+    }
     if (before !== undefined) changesBetween(before, after).forEach(options.onChange)
     before = after
   })
+  return watch
 }
 
 /** Runs `probe` repeatedly, never concurrently. `onResult` is not called after `stop`. */
@@ -54,7 +60,7 @@ export function poll<Result>(
     const result = await probe()
     if (isStopped) return
     onResult(result)
-    timer = setTimeout(() => void run(), everyMs)
+    if (!isStopped) timer = setTimeout(() => void run(), everyMs)
   }
   let timer = setTimeout(() => void run(), afterMs)
   return {
@@ -65,12 +71,13 @@ export function poll<Result>(
   }
 }
 
-async function readFromAny(urls: readonly string[]): Promise<ClusterJson | undefined> {
+async function readFromAny(urls: readonly string[]): Promise<ClusterJson | 'refused' | undefined> {
   for (const url of urls) {
     try {
       return await readCluster(url, { timeoutMs: POLL_TIMEOUT_MS })
-    } catch {
-      // Try the next broker.
+    } catch (error) {
+      // After any other error, the next broker may respond.
+      if (isUnauthenticated(error)) return 'refused'
     }
   }
   return undefined

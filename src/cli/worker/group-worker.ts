@@ -8,13 +8,12 @@ import {
 } from '../../../clients/typescript/src/client.ts'
 import { GROUP_MODES } from '../../types/group-settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
-import { credential, isDowngrade } from '../access/credentials.ts'
-import { tlsOptions } from '../access/trust.ts'
+import { credential, isDowngrade, variable } from '../access/credentials.ts'
 import { POSITIONS, type ClientOptions } from '../commands/client-options.ts'
 import { readCluster } from '../commands/cluster.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { groupPath } from '../group/group-api.ts'
-import { callJson, fetchFromBroker, ProblemError } from '../http.ts'
+import { callJson, isUnauthenticated, ProblemError } from '../http.ts'
 import { countText, type Output } from '../output.ts'
 import { getTopic } from '../topic-api.ts'
 import { GroupNotes } from './group-notes.ts'
@@ -29,16 +28,6 @@ const HINTS: Readonly<Record<string, string>> = {
   'group-config-differs': 'The mode of a group is fixed. Leave out --mode, or use another group.',
   'group-not-found': 'Create the group with `synod group create`.',
   'invalid-offset': `A position is ${POSITIONS}.`,
-}
-
-class BrokerSocket extends WebSocket {
-  constructor(url: string, protocol: string) {
-    const key = credential()
-    super(url, protocol, {
-      ...(tlsOptions() as object),
-      headers: key === undefined ? {} : { authorization: `Bearer ${key}` },
-    })
-  }
 }
 
 export function modeOption(): Option {
@@ -70,9 +59,11 @@ export async function runWorker(
     const { partitions } = await getTopic(url, topic, { signal })
     const [urls, isNew] = await Promise.all([brokerUrls(options), isMissing(topic, options)])
     const client = createSynodClient(urls, {
-      fetch: fetchFromBroker as typeof fetch,
-      WebSocket: BrokerSocket,
+      WebSocket,
       onWarning: output.note,
+      // A new token in SYNOD_KEY_FILE renews the open session.
+      token: credential() === undefined ? undefined : () => credential() ?? '',
+      caFile: variable('SYNOD_CA_FILE'),
     })
     const notes = new GroupNotes(client, { topic, name: group }, output)
     let brokerUrl = url
@@ -118,7 +109,7 @@ export async function runWorker(
 async function brokerUrls({ url, signal }: WorkerOptions): Promise<string[]> {
   const { id, brokers } = await readCluster(url, { signal }).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.
-    if (error instanceof ProblemError && error.status === 401) return { id: '', brokers: [] }
+    if (isUnauthenticated(error)) return { id: '', brokers: [] }
     throw error
   })
   const probes = brokers

@@ -5,10 +5,12 @@ import random
 import re
 import time
 from collections.abc import Mapping, Sequence
+from functools import partial
 from urllib.parse import quote, urlencode
 
 import httpx
 
+from .access import Access, headers_of
 from .problem import NoAnswer, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
 
@@ -26,7 +28,13 @@ Query = Mapping[str, str | int | None]
 class Brokers:
     """The brokers of a cluster, or some of them."""
 
-    def __init__(self, urls: str | Sequence[str], http: httpx.AsyncClient, try_timeout: float) -> None:
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        http: httpx.AsyncClient,
+        try_timeout: float,
+        access: Access | None = None,
+    ) -> None:
         """`try_timeout`: seconds per attempt, plus any long poll. Must let a broker report outcome-unknown."""
         self._urls = [url.rstrip("/") for url in ([urls] if isinstance(urls, str) else urls)]
         if not self._urls:
@@ -35,6 +43,7 @@ class Brokers:
             if not url.startswith(("http://", "https://")):
                 raise ValueError(f"'{url}' is not the URL of a broker, like http://localhost:8080.")
         self.reachability = Reachability(self._urls)
+        self.access = access or Access()
         self._http = http
         self._try_timeout = try_timeout
         self._at = 0
@@ -68,9 +77,12 @@ class Brokers:
         is_stream: bool = False,
     ) -> httpx.Response:
         """
-        Returns a response with a status below 400. The request must be idempotent. `timeout`: seconds for all
+        Returns a response with a status of success. The request must be idempotent. `timeout`: seconds for all
         attempts together. With `is_stream`, the body is not buffered and the caller must close the response.
         """
+        # Any other path could change the host, which would then get the credentials.
+        if not path.startswith("/"):
+            raise ValueError("A path must begin with '/', like /v1/topics.")
         given = {name: value for name, value in (query or {}).items() if value is not None}
         try_timeout = self._try_timeout + wait_of(f"{path}&{urlencode(given)}")
         # httpx encodes strings only as ASCII.
@@ -91,7 +103,7 @@ class Brokers:
                     content=content,
                     timeout=None if is_stream else left,
                 )
-                response = await self._once(request, url, left, is_stream)
+                response = await self.access.authorized(partial(self._once, request, url, left, is_stream))
                 self.reachability.reached()
                 return response
             except asyncio.CancelledError:
@@ -104,7 +116,7 @@ class Brokers:
                     self.reachability.reached()
                 may_have_happened = may_have_happened or _is_unclear(error)
                 # Also when giving up, so that the next call starts at another broker.
-                if _is_worth_another(error):
+                if _is_worth_another(error) and not _is_limited(error):
                     self.move_on(url)
                 wait = max(backoff(failures), _retry_after(error))
                 is_over = failures == tries_max or time.monotonic() + wait > give_up_at
@@ -116,20 +128,21 @@ class Brokers:
             await asyncio.sleep(wait)
 
     async def _once(
-        self, request: httpx.Request, url: str, timeout: float, is_stream: bool
+        self, request: httpx.Request, url: str, timeout: float, is_stream: bool, credential: str | None
     ) -> httpx.Response:
+        request.headers.update(headers_of(credential))
         was_sent = False
         try:
             async with asyncio.timeout(timeout), self._room:
                 was_sent = True
                 response = await self._send(request, is_stream)
-                if response.status_code >= 400:
+                if not response.is_success:
                     await response.aread()
         except (httpx.ConnectError, httpx.ConnectTimeout) as cause:
             raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
         except (httpx.TransportError, TimeoutError) as cause:
             raise NoAnswer(f"{url} did not answer: {reason_of(cause)}.", was_sent=was_sent) from cause
-        if response.status_code >= 400:
+        if not response.is_success:
             raise problem_of(response.status_code, response.content, str(response.url))
         return response
 
@@ -184,9 +197,18 @@ def _as_unclear(error: SynodError) -> SynodError:
     return NoAnswer(str(error), was_sent=True)
 
 
+def _is_limited(error: SynodError) -> bool:
+    """A caller over its limit waits for the whole retry delay, at the same broker."""
+    return isinstance(error, SynodProblem) and error.status == 429
+
+
 def _retry_after(error: SynodError) -> float:
-    wanted = error.retry_after if isinstance(error, SynodProblem) else None
-    return min(wanted or 0.0, _BACKOFF_MAX)
+    wanted = (error.retry_after if isinstance(error, SynodProblem) else None) or 0.0
+    return wanted if _is_limited(error) else min(wanted, _BACKOFF_MAX)
+
+
+def reconnect_delay(failures: int, error: SynodError) -> float:
+    return max(backoff(failures), _retry_after(error) if _is_limited(error) else 0.0)
 
 
 def backoff(failures: int) -> float:

@@ -3,11 +3,13 @@
 import asyncio
 import json
 from collections.abc import AsyncIterator, Mapping, Sequence
+from os import PathLike
 from types import TracebackType
 from typing import Any, Literal, Self
 
 import httpx
 
+from .access import Access, TokenFunction
 from .brokers import Brokers, Query, topic_path, wait_of
 from .feed import Feed, Start
 from .groups.consumer import Consumer
@@ -38,11 +40,24 @@ class SynodClient:
     While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
     """
 
-    def __init__(self, urls: str | Sequence[str], *, try_timeout: float = _TRY_TIMEOUT) -> None:
-        """`try_timeout`: seconds per attempt."""
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        key: str | None = None,
+        token: TokenFunction | None = None,
+        ca_file: str | PathLike[str] | None = None,
+        try_timeout: float = _TRY_TIMEOUT,
+    ) -> None:
+        """
+        `key`: a key, or a token that is not renewed. `token`: a function that returns a token; make it async if it waits.
+        It is called before the first request, when an open connection is about to expire, and after `token-expired`.
+        `ca_file`: the certificate of a private CA (PEM), which replaces the public CAs. `try_timeout`: seconds per attempt.
+        """
+        access = Access(key, token, ca_file)
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
-        self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None))
-        self._brokers = Brokers(urls, self._http, try_timeout)
+        self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
+        self._brokers = Brokers(urls, self._http, try_timeout, access)
         self._consumers: set[Consumer] = set()
 
     async def __aenter__(self) -> Self:

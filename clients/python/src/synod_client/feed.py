@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from .brokers import Brokers, backoff
+from .brokers import Brokers, reconnect_delay
 from .frames import RecordsFrame
 from .problem import SynodError, is_passing
 from .records import Record
@@ -104,7 +104,8 @@ class Feed:
                     raise
                 if not self._is_subscribed and not self.is_closed:
                     self._brokers.reachability.failed(url, error)
-            await asyncio.sleep(backoff(self._failures))
+                delay = reconnect_delay(self._failures, error)
+            await asyncio.sleep(delay)
 
     def _open(self, url: str) -> Session:
         where: dict[str, Any] = {"topic": self._topic}
@@ -115,7 +116,7 @@ class Feed:
         else:
             where["cursor"] = self._cursor
         self._is_subscribed = False
-        return Session(url, where, self.credit, self._begin)
+        return Session(url, self._brokers.access, where, self.credit, self._begin)
 
     def _begin(self, subscribed: Mapping[str, Any]) -> None:
         """'latest' or a time is resolved once, so that it means the same after every reconnect."""

@@ -9,7 +9,8 @@ from typing import Any
 from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed
 
-from .connection import SID, open_socket, receive, session_errors
+from .access import Access
+from .connection import SID, Connection, session_errors
 from .frames import OtherFrame, RecordsFrame, encode_frame
 from .problem import NoAnswer, SynodError, SynodProblem
 
@@ -32,6 +33,7 @@ class Session:
     def __init__(
         self,
         url: str,
+        access: Access,
         subscribe: Mapping[str, Any],
         credit: Credit,
         on_subscribed: Callable[[Mapping[str, Any]], None],
@@ -39,6 +41,7 @@ class Session:
         """Starts to connect. Errors are reported by `next`."""
         granted = {"records": credit.records, "bytes": credit.bytes}
         self._url = url
+        self._access = access
         self._subscribe = encode_frame(
             {"type": "subscribe", "id": SID, "sid": SID, "credit": granted, **subscribe}
         )
@@ -88,11 +91,12 @@ class Session:
     async def _read(self) -> None:
         """Always queues the error that ended the session, or the consumer would wait forever."""
         try:
-            self._socket = await open_socket(self._url)
+            connection = await Connection.open(self._url, self._access)
+            self._socket = connection.socket
             with session_errors(self._socket):
                 await self._socket.send(self._subscribe)
                 while True:
-                    self._on(await receive(self._socket))
+                    self._on(await connection.receive())
         except SynodError as error:
             self._waiting.put_nowait(error)
 

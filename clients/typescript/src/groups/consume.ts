@@ -23,7 +23,7 @@ export type Handler = (record: GroupRecord) => unknown
 const CONCURRENCY_MAX = 1_000
 const GROUP_OPTIONS = ['group', 'mode', 'from', 'member', 'signal', 'onOpen'] as const
 /** The client adds these itself. */
-const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket'])
+const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'access'])
 
 /** In plain JavaScript, no compiler catches a misspelled option. */
 function checkOptions<Options extends GroupOptions>(options: Options, known: readonly (keyof Options & string)[]): void {

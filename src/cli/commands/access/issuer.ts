@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { parse, stringify } from 'yaml'
 import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
 import { readNamedFile } from '../../access/credentials.ts'
-import { isRealKey, listKeys } from '../../access/key-api.ts'
+import { hasNoOtherCredentials } from '../../access/key-api.ts'
 import { behindText, relativeText, warningText } from '../../access/key-text.ts'
 import { CommandError, EXIT, messageOf } from '../../exit-codes.ts'
 import { call, callJson } from '../../http.ts'
@@ -94,12 +94,6 @@ async function remove(name: string, { url, json }: AdminOptions, output: Output)
   if (wasLast) output.note(warningText('No key and no issuer is left. A cluster on loopback is open again.'))
   const behind = behindText(issuer, 'still accepts the issuer, so stop it')
   if (behind !== undefined) output.note(behind)
-}
-
-/** Whether the cluster has no key, and no issuer except this one. */
-async function hasNoOtherCredentials(name: string | undefined, url: string): Promise<boolean> {
-  if ((await listIssuers(url)).some((issuer) => issuer.name !== name)) return false
-  return !(await listKeys(url)).some(isRealKey)
 }
 
 async function listIssuers(url: string): Promise<readonly IssuerJson[]> {

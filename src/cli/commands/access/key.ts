@@ -3,6 +3,7 @@ import { withAdminOptions, type AdminOptions } from '../../access/admin-options.
 import {
   createKey,
   findKey,
+  hasNoOtherCredentials,
   isRealKey,
   listKeys,
   type ChangedKeyJson,
@@ -41,7 +42,7 @@ Only the secret goes to standard output. Examples:
   synod key create ops --grant admin --config broker.yaml > ops.key
   export SYNOD_KEY=$(synod key create shop --grant 'produce:orders-*' --expires 90d)`
 const NO_ADMINISTRATOR =
-  'No key has the grant admin, so only the cluster secret can manage keys. To create such a key:\n' +
+  'No key has the grant admin, so no key can manage the others. The cluster secret can create one:\n' +
   '  synod key create ops --grant admin --config broker.yaml   (for synod dev: --data FOLDER)'
 
 export function addCommand(program: Command, output: Output): void {
@@ -78,7 +79,7 @@ export function addCommand(program: Command, output: Output): void {
 
 async function create(name: string, options: KeyOptions, output: Output): Promise<void> {
   const { url, grant: grants, limit = {}, expires } = options
-  const isFirst = !(await listKeys(url)).some(isRealKey)
+  const isFirst = await hasNoOtherCredentials(undefined, url)
   const created = await createKey(url, {
     name,
     grants,

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../../access/principal.ts'
 import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
 import { whoAmI, type CallerJson } from '../../access/key-api.ts'
-import { fieldsText, rightsFields } from '../../access/key-text.ts'
+import { fieldsText, limitsText, rightsFields } from '../../access/key-text.ts'
 import { outColors, type Output } from '../../output.ts'
 
 export function addCommand(program: Command, output: Output): void {
@@ -20,5 +20,5 @@ function callerText(caller: CallerJson, url: string): string {
   if (principal === CLUSTER_SECRET) return `You are an administrator at ${url}, by the cluster secret.`
   if (principal === ANONYMOUS)
     return `You are anonymous at ${url}, with ${grants.length === 0 ? 'no grants' : grants.join(' ')}. To use a key, set SYNOD_KEY or SYNOD_KEY_FILE.`
-  return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller)])}`
+  return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller), ['left now', limitsText(caller.remaining) || undefined]])}`
 }

@@ -11,8 +11,8 @@ from typing import Any, Literal
 from websockets.asyncio.client import ClientConnection
 from websockets.exceptions import ConnectionClosed
 
-from ..brokers import Brokers, backoff
-from ..connection import SID, open_socket, receive, session_errors
+from ..brokers import Brokers, reconnect_delay
+from ..connection import SID, Connection, session_errors
 from ..frames import OtherFrame, RecordsFrame, encode_frame
 from ..problem import NoAnswer, SynodError, SynodProblem, is_passing
 from ..records import without_none
@@ -79,7 +79,8 @@ class Link:
                 if not is_passing(error):
                     raise
                 self._note_failure(url, error)
-            await asyncio.sleep(backoff(self._failures))
+                delay = reconnect_delay(self._failures, error)
+            await asyncio.sleep(delay)
 
     def send(self, frame: Mapping[str, Any]) -> None:
         if self._state == "subscribed":
@@ -102,12 +103,13 @@ class Link:
     async def _session(self, url: str) -> None:
         self._outbox = asyncio.Queue()
         self._outbox.put_nowait(encode_frame(self._membership.subscribe_frame()))
-        socket = await open_socket(url)
+        connection = await Connection.open(url, self._brokers.access)
+        socket = connection.socket
         writer = asyncio.create_task(_write(socket, self._outbox))
         close_code = _NORMAL_CLOSE
         try:
             with session_errors(socket):
-                await self._read(socket)
+                await self._read(connection)
         except SynodError:
             close_code = _WILL_RECONNECT
             raise
@@ -118,11 +120,11 @@ class Link:
                 self._on_disconnected(self._heard_at + self._lease / 2)
             await socket.close(close_code)
 
-    async def _read(self, socket: ClientConnection) -> None:
+    async def _read(self, connection: Connection) -> None:
         self._heard_at = time.monotonic()
         while self._state != "ended":
             async with asyncio.timeout(self._silence_left()):
-                frame = await receive(socket)
+                frame = await connection.receive()
             # If this process was frozen, the frames that have waited in the socket are out of date.
             if self._silence_left() <= 0:
                 raise TimeoutError

@@ -12,6 +12,10 @@ public final class Main {
       GroupWorker.run(arguments);
       return;
     }
+    if (arguments[0].equals("caller")) {
+      Caller.run(arguments);
+      System.exit(0);
+    }
     List<String> urls = List.of(arguments[0].split(","));
     try (SynodClient client = new SynodClient(urls);
         SynodClient stub = new SynodClient(List.of(arguments[1]))) {

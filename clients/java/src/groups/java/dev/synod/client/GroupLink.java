@@ -134,7 +134,7 @@ final class GroupLink {
       brokers.reachability.failed(broker(), prefix + failure.getMessage());
     }
     brokerIndex = (brokerIndex + 1) % brokers.urls.size();
-    connectAtMs = nowMs + Brokers.backoffMs(++failures);
+    connectAtMs = nowMs + Brokers.pauseMs(++failures, failure);
   }
 
   private void joined(JsonObject subscribed) {

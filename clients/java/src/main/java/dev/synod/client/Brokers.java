@@ -84,6 +84,14 @@ final class Brokers implements Interceptor {
         .build();
   }
 
+  /** Adds the failover before the credentials, so that each attempt gets the current token. */
+  OkHttpClient inFrontOf(OkHttpClient connections) {
+    OkHttpClient.Builder http = connections.newBuilder();
+    int ownCount = (int) http.interceptors().stream().filter(Credentials.class::isInstance).count();
+    http.interceptors().add(http.interceptors().size() - ownCount, this);
+    return http.build();
+  }
+
   private record Attempt(AtomicBoolean wasSent) {}
 
   /** Switches to the next broker, unless another call has already done so. */
@@ -92,8 +100,8 @@ final class Brokers implements Interceptor {
   }
 
   /**
-   * Returns a response with a status below 400. Retries if the broker marks the error as retryable, or if there was no
-   * response and the request is idempotent.
+   * Returns a response that is neither an error nor a redirect. Retries if the broker marks the error as retryable, or if
+   * there was no response and the request is idempotent.
    * @throws IOException with a SynodException as its cause, since an interceptor may throw nothing else
    */
   @Override
@@ -117,10 +125,10 @@ final class Brokers implements Interceptor {
         mayHaveHappened |= isUnclear(failure);
         boolean isWorthAnother = canBeSentAgain(chain.request(), failure) && !chain.call().isCanceled();
         // Also when giving up, so that the next call starts at another broker.
-        if (isWorthAnother || isUnclear(failure)) {
+        if ((isWorthAnother && limitedForMs(failure) == 0) || isUnclear(failure)) {
           moveOn(place);
         }
-        long waitMs = Math.max(backoffMs(failures), retryAfterMs(failure));
+        long waitMs = Math.max(pauseMs(failures, failure), retryAfterMs(failure));
         boolean isOver =
             failures >= options.triesMax() || System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs) - giveUpAt > 0;
         if (isOver || !isWorthAnother) {
@@ -150,7 +158,7 @@ final class Brokers implements Interceptor {
               .withReadTimeout(timeoutMs, TimeUnit.MILLISECONDS)
               .withWriteTimeout(timeoutMs, TimeUnit.MILLISECONDS)
               .proceed(request);
-      if (response.code() < 400) {
+      if (response.code() < 300 || response.code() == 304) {
         return isStream(response) ? response : whole(response);
       }
       try (response) {
@@ -220,6 +228,16 @@ final class Brokers implements Interceptor {
   private static long retryAfterMs(SynodException failure) {
     Duration wanted = failure instanceof SynodProblem problem ? problem.retryAfter() : null;
     return wanted == null ? 0 : Math.min(wanted.toMillis(), BACKOFF_MAX_MS);
+  }
+
+  /** How long a caller over its limit must wait, or 0 for other errors. */
+  private static long limitedForMs(SynodException failure) {
+    Duration wanted = failure instanceof SynodProblem problem && problem.status() == 429 ? problem.retryAfter() : null;
+    return wanted == null ? 0 : wanted.toMillis();
+  }
+
+  static long pauseMs(int failures, SynodException failure) {
+    return Math.max(backoffMs(failures), limitedForMs(failure));
   }
 
   /** Returns the delay after the nth consecutive failure (from 1): exponential, with jitter. */

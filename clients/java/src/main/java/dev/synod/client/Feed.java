@@ -109,7 +109,7 @@ final class Feed {
     }
     brokerIndex = (brokerIndex + 1) % brokers.urls.size();
     failures++;
-    pause(Brokers.backoffMs(failures));
+    pause(Brokers.pauseMs(failures, failure));
   }
 
   /** Ends early when it is closed. */

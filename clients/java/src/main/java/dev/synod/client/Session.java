@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import okhttp3.HttpUrl;
@@ -23,6 +24,9 @@ import okio.ByteString;
 final class Session extends WebSocketListener {
   static final String SID = "a";
 
+  /** If an auth frame with this id fails, the session continues until the old token expires. */
+  private static final String RENEWAL_ID = "renewal";
+
   private static final long OPEN_TIMEOUT_MS = 5_000;
   private static final long PING_INTERVAL_MS = 20_000;
   private static final long CLOSE_TIMEOUT_MS = 1_000;
@@ -35,6 +39,12 @@ final class Session extends WebSocketListener {
   private final Credit credit;
   private final JsonObject subscribe;
   private final WebSocket socket;
+  private final Executor background;
+
+  /** Null unless the client has a token function. */
+  private final Credentials credentials;
+
+  private volatile String token;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** Frames, followed by the SynodException that ended the session. Bounded by the credit. */
@@ -48,6 +58,8 @@ final class Session extends WebSocketListener {
     this.url = url;
     this.credit = credit;
     this.subscribe = subscribe;
+    this.credentials = Credentials.renewableOf(connections);
+    this.background = connections.dispatcher().executorService();
     OkHttpClient client =
         connections
             .newBuilder()
@@ -133,6 +145,7 @@ final class Session extends WebSocketListener {
 
   @Override
   public void onOpen(WebSocket opened, Response response) {
+    token = credentials == null ? null : Credentials.sentFor(response);
     opened.send(Frames.encode(subscribe));
   }
 
@@ -144,7 +157,8 @@ final class Session extends WebSocketListener {
       switch (frame.type()) {
         case "records", "subscribed" -> waiting.add(frame);
         case "goaway" -> end(from, new NoAnswer("The broker stops.", true, null));
-        case "error" -> end(from, new SynodProblem(frame.header().getAsJsonObject("problem")));
+        case "error" -> onError(from, frame.header());
+        case "expiring" -> background.execute(() -> renew(from));
         default -> {
           // A group's consumer reads continuously. For other readers, heartbeats would pile up.
           if (subscribe.has("group")) {
@@ -179,11 +193,38 @@ final class Session extends WebSocketListener {
 
   @Override
   public void onFailure(WebSocket failed, Throwable cause, Response response) {
-    if (response != null && response.code() >= 400) {
+    if (response != null && response.code() >= 300) {
       end(failed, problemOf(response));
     } else {
       end(failed, new NoAnswer(url + " cannot be reached, or broke off.", true, cause));
     }
+  }
+
+  private void onError(WebSocket from, JsonObject error) {
+    SynodProblem problem = new SynodProblem(error.getAsJsonObject("problem"));
+    if (error.has("id") && error.get("id").getAsString().equals(RENEWAL_ID)) {
+      warnOfRenewal(problem);
+    } else if (credentials != null && problem.code().equals("token-expired")) {
+      // The next handshake gets a new token, and ends the subscription if that does not help.
+      end(from, new NoAnswer("The token has expired.", true, null));
+    } else {
+      end(from, problem);
+    }
+  }
+
+  private void renew(WebSocket open) {
+    try {
+      if (credentials != null) {
+        token = credentials.replace(token);
+        open.send(Frames.encode(Frames.object("type", "auth", "id", RENEWAL_ID, "token", token)));
+      }
+    } catch (IOException failure) {
+      warnOfRenewal(failure);
+    }
+  }
+
+  private static void warnOfRenewal(Exception reason) {
+    Reachability.LOG.log(System.Logger.Level.WARNING, "The token of a session was not renewed. " + reason.getMessage());
   }
 
   private SynodProblem problemOf(Response response) {

@@ -45,13 +45,22 @@ public final class SynodClient implements AutoCloseable {
     this(urls, new OkHttpClient());
   }
 
+  /** Authenticates with a key or with tokens, and may trust a private CA. */
+  public SynodClient(List<String> urls, Access access) {
+    this(urls, new OkHttpClient(), access);
+  }
+
   /** Uses the settings of the given HTTP client, such as certificates and proxies. */
   public SynodClient(List<String> urls, OkHttpClient given) {
-    this(new Brokers(Brokers.parse(urls)), Brokers.connectionsOf(given), CallOptions.DEFAULT);
+    this(urls, given, Access.ANONYMOUS);
+  }
+
+  public SynodClient(List<String> urls, OkHttpClient given, Access access) {
+    this(new Brokers(Brokers.parse(urls)), Credentials.secure(Brokers.connectionsOf(given), access), CallOptions.DEFAULT);
   }
 
   private SynodClient(Brokers brokers, OkHttpClient connections, CallOptions options) {
-    this(brokers, connections, connections.newBuilder().addInterceptor(brokers).build(), options);
+    this(brokers, connections, brokers.inFrontOf(connections), options);
   }
 
   private SynodClient(Brokers brokers, OkHttpClient connections, OkHttpClient http, CallOptions options) {

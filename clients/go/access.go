@@ -1,0 +1,176 @@
+package synod
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"synod.dev/client/generated"
+)
+
+const tokenTimeout = 10 * time.Second
+
+var (
+	oneWord          = regexp.MustCompile(`^[!-~]+$`)
+	errBadCredential = errors.New("a key or token must be one word of visible ASCII characters")
+)
+
+// WithKey authenticates with a key, or with a token that is not renewed. An empty key means no credentials.
+func WithKey(key string) Option {
+	return func(client *Client) {
+		if key != "" {
+			client.access.current.Store(&key)
+		}
+	}
+}
+
+// WithToken authenticates with tokens. The client calls the function before the first request, when an open connection
+// is about to expire, and after token-expired. It treats an error of the function like an unreachable broker.
+func WithToken(token func(context.Context) (string, error)) Option {
+	return func(client *Client) { client.access.ask = token }
+}
+
+// WithCAFile trusts the certificate of a private CA (PEM) instead of the public CAs. An empty path changes nothing.
+func WithCAFile(path string) Option {
+	return func(client *Client) { client.access.caFile = path }
+}
+
+// access holds the credentials that all calls and sockets of a client share.
+type access struct {
+	ask     func(context.Context) (string, error)
+	caFile  string
+	current atomic.Pointer[string]
+	// asking is a lock that a caller can stop waiting for.
+	asking chan struct{}
+}
+
+func newAccess() *access {
+	return &access{asking: make(chan struct{}, 1)}
+}
+
+// secure validates the options, and returns a copy of the HTTP client that applies them.
+func (a *access) secure(given *http.Client) (*http.Client, error) {
+	secured := *given
+	key := a.current.Load()
+	if key != nil && a.ask != nil {
+		return nil, errors.New("use either WithKey or WithToken, not both")
+	}
+	if key != nil {
+		if err := a.set(*key); err != nil {
+			return nil, err
+		}
+	}
+	if key != nil || a.ask != nil {
+		// net/http would pass the credentials on to other ports, to subdomains and to plain HTTP.
+		secured.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	}
+	if a.caFile == "" {
+		return &secured, nil
+	}
+	var err error
+	secured.Transport, err = trusting(a.caFile, given.Transport)
+	return &secured, err
+}
+
+func trusting(caFile string, given http.RoundTripper) (http.RoundTripper, error) {
+	certificates, err := os.ReadFile(caFile)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(certificates) {
+		return nil, fmt.Errorf("%s holds no certificate in PEM format", caFile)
+	}
+	if given == nil {
+		given = http.DefaultTransport
+	}
+	transport, isPlain := given.(*http.Transport)
+	if !isPlain {
+		return nil, errors.New("WithCAFile needs an *http.Transport: set the CA in your own transport instead")
+	}
+	transport = transport.Clone()
+	if transport.TLSClientConfig == nil {
+		transport.TLSClientConfig = &tls.Config{}
+	}
+	transport.TLSClientConfig.RootCAs = roots
+	return transport, nil
+}
+
+func (a *access) set(credential string) error {
+	credential = strings.TrimSpace(credential)
+	if !oneWord.MatchString(credential) {
+		return errBadCredential
+	}
+	a.current.Store(&credential)
+	return nil
+}
+
+// credential returns the key or token to send, or nil. It asks for a new token if the current one is expired, which
+// may be nil. Errors are *NoAnswer.
+func (a *access) credential(ctx context.Context, expired *string) (*string, error) {
+	if current := a.current.Load(); current != expired || a.ask == nil {
+		return current, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
+	defer cancel()
+	if err := a.replace(ctx, expired); err != nil {
+		return nil, &NoAnswer{Detail: "The token function failed.", Cause: err}
+	}
+	return a.current.Load(), nil
+}
+
+func (a *access) replace(ctx context.Context, expired *string) error {
+	select {
+	case a.asking <- struct{}{}:
+		defer func() { <-a.asking }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if a.current.Load() != expired {
+		return nil
+	}
+	token, err := a.ask(ctx)
+	if err != nil {
+		return err
+	}
+	return a.set(token)
+}
+
+// authorized calls send with the credential, and once more with a new token if that has expired.
+func (a *access) authorized(ctx context.Context, isRepeatable bool, send func(credential *string) error) error {
+	credential, err := a.credential(ctx, nil)
+	if err != nil {
+		return err
+	}
+	refusal := send(credential)
+	if !a.canRenewAfter(refusal) {
+		return refusal
+	}
+	if credential, err = a.credential(ctx, credential); err != nil {
+		return err
+	}
+	if !isRepeatable {
+		return refusal
+	}
+	return send(credential)
+}
+
+func (a *access) canRenewAfter(err error) bool {
+	problem, isProblem := err.(*Problem)
+	return isProblem && problem.Code == generated.ErrorCodeTokenExpired && a.ask != nil
+}
+
+func authorize(header http.Header, credential *string) http.Header {
+	if credential != nil {
+		header.Set("Authorization", "Bearer "+*credential)
+	}
+	return header
+}

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+
+	"synod.dev/client"
+)
+
+// runCaller takes URL TOPIC ACTION. See "The caller" in clients/CONFORMANCE.md.
+func runCaller(args []string) {
+	sayEnd(call(context.Background(), args[0], args[1], args[2]))
+}
+
+func call(ctx context.Context, url, topic, action string) error {
+	options := []synod.Option{synod.WithKey(os.Getenv("KEY")), synod.WithCAFile(os.Getenv("CA_FILE"))}
+	if os.Getenv("TOKENS") != "" {
+		options = append(options, synod.WithToken(tokensOf(bufio.NewScanner(os.Stdin))))
+	}
+	client, err := synod.New([]string{url}, options...)
+	if err != nil {
+		return err
+	}
+	log.Printf("%+v %#v", client, client)
+	switch action {
+	case "work":
+		return client.Work(ctx, topic, synod.WorkOptions{Group: "g"}, func(_ context.Context, record *synod.GroupRecord) error {
+			fmt.Println("record", record.Offset)
+			return nil
+		})
+	case "subscribe":
+		for record, err := range client.Subscribe(topic, synod.SubscribeOptions{}).Records(ctx) {
+			if err != nil {
+				return err
+			}
+			fmt.Println("record", record.Offset)
+		}
+		return errors.New("the subscription ended")
+	}
+	count, _ := strconv.Atoi(os.Getenv("COUNT"))
+	for range max(count, 1) {
+		records := []synod.NewRecord{synod.Text("a")}
+		if _, err := client.Produce(synod.WithTriesMax(ctx, 3), topic, records, synod.ProduceOptions{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func tokensOf(lines *bufio.Scanner) func(context.Context) (string, error) {
+	return func(context.Context) (string, error) {
+		fmt.Println("token")
+		if !lines.Scan() || lines.Text() == "throw" {
+			return "", errBoom
+		}
+		return lines.Text(), nil
+	}
+}

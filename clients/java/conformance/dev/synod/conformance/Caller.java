@@ -1,0 +1,63 @@
+package dev.synod.conformance;
+
+import dev.synod.client.Access;
+import dev.synod.client.CallOptions;
+import dev.synod.client.Group;
+import dev.synod.client.NewRecord;
+import dev.synod.client.SynodClient;
+import dev.synod.client.SynodProblem;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Scanner;
+
+/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE.md. */
+final class Caller {
+  private static final Scanner LINES = new Scanner(System.in);
+
+  private Caller() {}
+
+  /** Arguments: {@code caller URL TOPIC ACTION}. */
+  static void run(String[] arguments) {
+    try (SynodClient client = new SynodClient(List.of(arguments[1]), access(System.getenv()))) {
+      System.err.println(client + " " + access(System.getenv()));
+      call(client, arguments[2], arguments[3]);
+      System.out.println("end");
+    } catch (RuntimeException | InterruptedException failure) {
+      failure.printStackTrace();
+      System.out.println("end " + (failure instanceof SynodProblem problem ? problem.code() : "error"));
+    }
+  }
+
+  private static Access access(Map<String, String> variables) {
+    Access access = variables.containsKey("TOKENS") ? Access.token(Caller::token) : Access.key(variables.get("KEY"));
+    return variables.containsKey("CA_FILE") ? access.withCaFile(Path.of(variables.get("CA_FILE"))) : access;
+  }
+
+  private static String token() {
+    System.out.println("token");
+    String line = LINES.nextLine();
+    if (line.equals("throw")) {
+      throw new IllegalStateException("boom");
+    }
+    return line;
+  }
+
+  private static void call(SynodClient client, String topic, String action) throws InterruptedException {
+    if (action.equals("work")) {
+      try (var worker = client.work(topic, Group.of("g"), record -> System.out.println("record " + record.offset()))) {
+        worker.join();
+      }
+    } else if (action.equals("subscribe")) {
+      try (var records = client.subscribe(topic)) {
+        records.forEach(record -> System.out.println("record " + record.offset()));
+      }
+    } else {
+      SynodClient impatient = client.with(new CallOptions(Duration.ofSeconds(30), 3));
+      for (int left = Integer.parseInt(System.getenv().getOrDefault("COUNT", "1")); left > 0; left--) {
+        impatient.produce(topic, List.of(NewRecord.text("a")));
+      }
+    }
+  }
+}

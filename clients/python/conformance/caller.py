@@ -1,0 +1,47 @@
+"""The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE.md."""
+
+import asyncio
+import os
+import sys
+import traceback
+
+from synod_client import GroupRecord, NewRecord, SynodClient, SynodProblem
+
+
+def say(line: str) -> None:
+    print(line, flush=True)
+
+
+async def token() -> str:
+    say("token")
+    line: str = await asyncio.to_thread(sys.stdin.readline)
+    if line.strip() == "throw":
+        raise RuntimeError("boom")
+    return line
+
+
+async def handle(record: GroupRecord) -> None:
+    say(f"record {record.offset}")
+
+
+async def main(url: str, topic: str, action: str) -> None:
+    ask = token if "TOKENS" in os.environ else None
+    async with SynodClient(url, key=os.getenv("KEY"), token=ask, ca_file=os.getenv("CA_FILE")) as client:
+        print(client, vars(client), file=sys.stderr)
+        if action == "work":
+            await client.work(topic, handle, group="g")
+        elif action == "subscribe":
+            async with client.subscribe(topic) as records:
+                async for record in records:
+                    say(f"record {record.offset}")
+        else:
+            for _ in range(int(os.getenv("COUNT", "1"))):
+                await client.produce(topic, [NewRecord.text("a")], tries_max=3)
+
+
+try:
+    asyncio.run(main(*sys.argv[1:]))
+    say("end")
+except Exception as error:
+    traceback.print_exc()
+    say(f"end {error.code if isinstance(error, SynodProblem) else 'error'}")

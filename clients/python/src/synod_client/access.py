@@ -1,0 +1,77 @@
+"""The credentials and the trusted CA, shared by all calls and sockets of a client."""
+
+import asyncio
+import inspect
+import re
+import ssl
+from collections.abc import Awaitable, Callable
+from os import PathLike
+from typing import TypeVar
+
+from .problem import NoAnswer, SynodProblem
+
+TokenFunction = Callable[[], str | Awaitable[str]]
+Result = TypeVar("Result")
+
+_TOKEN_TIMEOUT = 10.0
+
+
+class Access:
+    def __init__(
+        self,
+        key: str | None = None,
+        token: TokenFunction | None = None,
+        ca_file: str | PathLike[str] | None = None,
+    ) -> None:
+        if key is not None and token is not None:
+            raise ValueError("Pass either `key` or `token`, not both.")
+        if token is not None and not callable(token):
+            raise TypeError("`token` must be a function. Pass a fixed token as `key`.")
+        self.tls = None if ca_file is None else ssl.create_default_context(cafile=ca_file)
+        self._current = None if key is None else _checked(key)
+        self._ask = token
+        self._asking = asyncio.Lock()
+
+    @property
+    def can_renew(self) -> bool:
+        return self._ask is not None
+
+    async def credential(self) -> str | None:
+        """The key or token to send. Raises NoAnswer."""
+        if self._current is not None or self._ask is None:
+            return self._current
+        try:
+            async with asyncio.timeout(_TOKEN_TIMEOUT), self._asking:
+                if self._current is None:
+                    token = self._ask()
+                    self._current = _checked(await token if inspect.isawaitable(token) else token)
+                return self._current
+        except Exception as cause:
+            raise NoAnswer(f"The token function failed: {cause!r}.", was_sent=False) from cause
+
+    def expire(self, token: str | None) -> None:
+        """Makes `credential` ask for a new token, unless another call has already replaced this one."""
+        if self.can_renew and self._current == token:
+            self._current = None
+
+    async def authorized(self, send: Callable[[str | None], Awaitable[Result]]) -> Result:
+        """Calls `send` with the credential, and once more with a new token if that has expired."""
+        credential = await self.credential()
+        try:
+            return await send(credential)
+        except SynodProblem as problem:
+            if problem.code != "token-expired" or not self.can_renew:
+                raise
+        self.expire(credential)
+        return await send(await self.credential())
+
+
+def headers_of(credential: str | None) -> dict[str, str]:
+    return {} if credential is None else {"authorization": f"Bearer {credential}"}
+
+
+def _checked(credential: object) -> str:
+    """httpx would reject other characters with an error that quotes the secret."""
+    if isinstance(credential, str) and re.fullmatch(r"[!-~]+", credential.strip()):
+        return credential.strip()
+    raise ValueError("A key or token must be one word of visible ASCII characters.")

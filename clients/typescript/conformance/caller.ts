@@ -1,0 +1,32 @@
+/** The caller that the runner controls in the access cases. See "The caller" in clients/CONFORMANCE.md. */
+import { createInterface } from 'node:readline'
+import { inspect } from 'node:util'
+import { WebSocket } from 'ws'
+import { createSynodClient, SynodProblem } from '../src/client.ts'
+
+const [url = '', topic = '', action] = process.argv.slice(3)
+const { KEY: key, CA_FILE: caFile, TOKENS, COUNT = '1' } = process.env
+const say = (line: string): void => void process.stdout.write(`${line}\n`)
+const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
+
+async function token(): Promise<string> {
+  say('token')
+  const line = String((await lines.next()).value)
+  if (line === 'throw') throw new Error('boom')
+  return line
+}
+
+try {
+  // The subscription uses the standard WebSocket, which sends an `auth` frame. The worker sends a header.
+  const socket = action === 'work' ? { WebSocket } : {}
+  const client = createSynodClient(url, { key, token: TOKENS === undefined ? undefined : token, caFile, ...socket })
+  process.stderr.write(`${inspect(client, { depth: null })}\n`)
+  if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
+  else if (action === 'subscribe') for await (const { offset } of client.subscribe(topic)) say(`record ${offset}`)
+  else for (let left = Number(COUNT); left > 0; left--) await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
+  say('end')
+} catch (error) {
+  process.stderr.write(`${inspect(error, { depth: null })}\n`)
+  say(`end ${error instanceof SynodProblem ? error.code : 'error'}`)
+}
+process.stdin.destroy()

@@ -1,0 +1,96 @@
+import { NoAnswer } from './problem.ts'
+import { reasonOf } from './reachability.ts'
+
+export interface AccessOptions {
+  /** A key, or a token that is not renewed. A browser should get tokens from its backend instead. */
+  readonly key?: string | undefined
+  /**
+   * Returns a token. It is called before the first request, when an open connection is about to expire, and after
+   * `token-expired`. If it throws, the client treats that like an unreachable broker.
+   */
+  readonly token?: (() => string | Promise<string>) | undefined
+  /** The certificate of a private CA (PEM), which replaces the public CAs. Only in Node. */
+  readonly caFile?: string | undefined
+}
+
+const TOKEN_MS_MAX = 10_000
+
+/** The credentials and the trusted CA, shared by all calls and sockets of a client. */
+export class Access {
+  /** The text of `caFile`. */
+  readonly ca: string | undefined
+  /** Makes Node's `fetch` and `WebSocket` trust `ca`. */
+  readonly trust: { readonly dispatcher?: unknown }
+  readonly #ask: AccessOptions['token']
+  #current: string | undefined
+  #asking: Promise<string> | undefined
+
+  constructor({ key, token, caFile }: AccessOptions) {
+    if (key !== undefined && token !== undefined) throw new TypeError('Pass either `key` or `token`, not both.')
+    if (token !== undefined && typeof token !== 'function')
+      throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
+    this.#current = key === undefined ? undefined : checked(key)
+    this.#ask = token
+    this.ca = caFile === undefined ? undefined : readCertificates(caFile)
+    this.trust = this.ca === undefined ? {} : { dispatcher: agentFor(this.ca) }
+  }
+
+  get canRenew(): boolean {
+    return this.#ask !== undefined
+  }
+
+  /** The key or token to send. Rejects with NoAnswer. */
+  async credential(): Promise<string | undefined> {
+    const ask = this.#ask
+    if (this.#current !== undefined || ask === undefined) return this.#current
+    this.#asking ??= askFor(ask).finally(() => (this.#asking = undefined))
+    return (this.#current = await this.#asking)
+  }
+
+  /** Makes `credential` ask for a new token, unless another call has already replaced this one. */
+  expire(token: string | undefined): void {
+    if (this.canRenew && this.#current === token) this.#current = undefined
+  }
+}
+
+async function askFor(ask: () => string | Promise<string>): Promise<string> {
+  let timer: ReturnType<typeof setTimeout> | undefined
+  const timeout = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error('timed out')), TOKEN_MS_MAX)
+  })
+  try {
+    return checked(await Promise.race([ask(), timeout]))
+  } catch (cause) {
+    throw new NoAnswer(`The token function failed: ${reasonOf(cause).replace(/\.$/, '')}.`, { cause })
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+/** `fetch` would reject other characters with an error that quotes the secret. */
+function checked(credential: unknown): string {
+  if (typeof credential === 'string' && /^[!-~]+$/.test(credential.trim())) return credential.trim()
+  throw new TypeError('A key or token must be one word of visible ASCII characters.')
+}
+
+interface NodeProcess {
+  getBuiltinModule?(id: 'node:fs'): { readFileSync(path: string, encoding: 'utf8'): string }
+}
+
+/** An import of node:fs would break bundlers for browsers. */
+function readCertificates(file: string): string {
+  const fs = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule?.('node:fs')
+  if (fs === undefined) throw new TypeError('The option `caFile` works only in Node. A browser has its own list of CAs.')
+  const text = fs.readFileSync(file, 'utf8')
+  if (!text.includes('-----BEGIN CERTIFICATE-----')) throw new TypeError(`${file} holds no certificate in PEM format.`)
+  return text
+}
+
+/** Node does not export the agent of its `fetch`, but creates a global one when `Headers` is first used. */
+function agentFor(ca: string): unknown {
+  void new Headers()
+  const agents = [2, 1].map((version): unknown => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)))
+  const Agent = agents.find((agent) => agent !== undefined)?.constructor as (new (options: object) => unknown) | undefined
+  if (Agent === undefined) throw new TypeError('The option `caFile` needs the `fetch` of Node.')
+  return new Agent({ connect: { ca } })
+}

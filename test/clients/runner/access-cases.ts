@@ -1,0 +1,183 @@
+import assert from 'node:assert/strict'
+import { createServer } from 'node:http'
+import { setTimeout as delay } from 'node:timers/promises'
+import { generateKey } from '../../../src/access/keys.ts'
+import { within } from '../../support/eventually.ts'
+import { launchTlsCluster } from '../../support/tls/tls-cluster.ts'
+import { AccessScene } from './access-scene.ts'
+import type { Action, Caller } from './caller.ts'
+import type { CaseResult } from './cases.ts'
+import { PATIENCE_MS } from './group-worker.ts'
+
+const READERS = ['subscribe', 'work'] as const
+const ACTIONS = ['produce', ...READERS] as const
+const HOUR_MS = 3_600_000
+/** The broker warns after half of this. The rest must suffice for a renewal on a busy machine. */
+const TOKEN_MS = 6_000
+/** Matches the secret part of a key or a token. */
+const SECRET = /synod_key_\w{12}_\w{8}|synod_token_\w{8}/
+
+const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void>>> = {
+  'access-key': key,
+  'access-wrong': wrongKey,
+  'access-grant': missingGrant,
+  'access-ca': unknownCa,
+  'access-renewal': renewal,
+  'access-expired': expired,
+  'access-revoked': revoked,
+  'access-limit': rateLimit,
+  'access-redirect': redirect,
+}
+
+/** Runs the access cases of clients/CONFORMANCE.md against a broker of their own. */
+export async function runAccessCases(
+  program: string,
+  folder: string,
+  onCase: (result: CaseResult) => void,
+): Promise<CaseResult[]> {
+  const cluster = await launchTlsCluster({ folder, brokers: 1 })
+  const results: CaseResult[] = []
+  try {
+    for (const [name, accessCase] of Object.entries(ACCESS_CASES)) {
+      const startMs = performance.now()
+      const detail = await failureOf(accessCase, new AccessScene(program, cluster, name))
+      const result = { name, isPassed: detail === '', detail, tookMs: performance.now() - startMs }
+      results.push(result)
+      onCase(result)
+    }
+  } finally {
+    await cluster.stop()
+  }
+  return results
+}
+
+async function failureOf(accessCase: (scene: AccessScene) => Promise<void>, scene: AccessScene): Promise<string> {
+  try {
+    await within(PATIENCE_MS, () => scene.admin(`PUT /v1/topics/${scene.topic}`, { partitions: 1 }))
+    await accessCase(scene)
+    for (const { transcript } of scene.callers) assert.doesNotMatch(transcript.join('\n'), SECRET, 'A secret was printed.')
+    return ''
+  } catch (error) {
+    const transcripts = scene.callers.map(({ transcript }, index) => `\n  caller ${index + 1}: ${transcript.slice(-20).join(' | ')}`)
+    return `${String(error)}${transcripts.join('')}`
+  } finally {
+    scene.close()
+  }
+}
+
+async function each<Item>(items: readonly Item[], run: (item: Item) => Promise<void>): Promise<void> {
+  await Promise.all(items.map(run))
+}
+
+async function key(scene: AccessScene): Promise<void> {
+  // A key that was read from a file ends with a line feed.
+  const options = { key: `${(await scene.createKey()).key}\n`, count: 3 }
+  await scene.start('produce', options).ends()
+  await each(READERS, (action) => scene.start(action, options).receives(3))
+}
+
+async function wrongKey(scene: AccessScene): Promise<void> {
+  const { key: valid } = await scene.createKey()
+  await each(ACTIONS, (action) => scene.start(action, { key: generateKey().text }).ends('unauthenticated'))
+  await each(ACTIONS, (action) => scene.start(action, {}).ends('unauthenticated'))
+  await scene.start('produce', { key: `${valid}\nmore` }).ends('error')
+}
+
+async function missingGrant(scene: AccessScene): Promise<void> {
+  const needs: Record<Action, string> = { produce: 'produce:', subscribe: 'read:', work: 'join:' }
+  await each(ACTIONS, async (action) => {
+    const caller = scene.start(action, await scene.createKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))))
+    await caller.ends('forbidden')
+    await caller.logs(new RegExp(needs[action]))
+  })
+}
+
+async function unknownCa(scene: AccessScene): Promise<void> {
+  const options = { ...(await scene.createKey()), caFile: undefined }
+  await scene.store()
+  const callers = [scene.start('produce', options), scene.start('subscribe', options)]
+  await callers[0]!.ends('error')
+  await each(callers, (caller) => caller.logs(/certific/i))
+  assert.deepEqual(callers[1]!.offsets, [])
+}
+
+/** Stores records until each reader has called its token function this often. */
+async function storeUntil(scene: AccessScene, readers: readonly Caller[], tokenCalls: number): Promise<void> {
+  const deadlineMs = performance.now() + PATIENCE_MS
+  while (readers.some((reader) => reader.tokenCalls < tokenCalls)) {
+    assert.ok(performance.now() < deadlineMs, `A reader asked for fewer than ${tokenCalls} tokens.`)
+    await scene.store()
+    await delay(50)
+  }
+  await scene.store()
+  await each(readers, (reader) => reader.receives(scene.storedCount))
+}
+
+async function renewal(scene: AccessScene): Promise<void> {
+  const owner = await scene.createKey()
+  const proxy = await scene.countingProxy()
+  const token = () => scene.token(owner, TOKEN_MS)
+  // The fourth token is requested after the first one has expired.
+  await storeUntil(scene, READERS.map((action) => scene.start(action, { url: proxy.url, token })), 4)
+  assert.equal(proxy.connectionCount, READERS.length, 'A reader reconnected instead of renewing its session.')
+}
+
+async function expired(scene: AccessScene): Promise<void> {
+  const owner = await scene.createKey()
+  await each(ACTIONS, async (action) => {
+    const caller = scene.start(action, { token: () => scene.token(owner, -1) })
+    await caller.ends('token-expired')
+    assert.equal(caller.tokenCalls, 2)
+  })
+  await scene.start('subscribe', { key: scene.token(owner, -1) }).ends('token-expired')
+  const producer = scene.start('produce', { token: (call) => scene.token(owner, call === 1 ? -1 : HOUR_MS), count: 3 })
+  await producer.ends()
+  assert.equal(producer.tokenCalls, 2)
+  scene.storedCount = 3
+  // The renewal fails, so the broker closes the session. The subscriber's function throws, and the worker's token is wrong.
+  const readers = READERS.map((action) => {
+    const failure = action === 'subscribe' ? 'throw' : scene.token({ id: 'AAAAAAAAAAAA', key: '' }, -1)
+    return scene.start(action, { token: (call) => (call === 2 ? failure : scene.token(owner, call === 1 ? TOKEN_MS : HOUR_MS)) })
+  })
+  await each(readers, (reader) => reader.receives(3))
+  await each(readers, (reader) => reader.logs(/not renewed/))
+  await storeUntil(scene, readers, 3)
+}
+
+async function revoked(scene: AccessScene): Promise<void> {
+  const owner = await scene.createKey()
+  await scene.store()
+  const readers = [scene.start('subscribe', { token: () => scene.token(owner, HOUR_MS) }), scene.start('work', owner)]
+  await each(readers, (reader) => reader.receives(1))
+  await scene.admin(`DELETE /v1/keys/${owner.id}`)
+  await scene.store()
+  await each(readers, (reader) => reader.ends('unauthenticated'))
+  assert.deepEqual([...readers.map(({ offsets }) => offsets), readers[0]!.tokenCalls], [[0], [0], 1])
+}
+
+/** The bucket holds five requests. Three attempts with the usual backoff would end before it admits another. */
+async function rateLimit(scene: AccessScene): Promise<void> {
+  const options = { ...(await scene.createKey(scene.grants, { requestsPerSecond: 1 })), count: 10 }
+  const startMs = performance.now()
+  await scene.start('produce', options).ends()
+  assert.ok(performance.now() - startMs > 3_000, 'The broker did not limit the caller, so the case shows nothing.')
+  await scene.start('subscribe', await scene.createKey()).receives(10)
+}
+
+async function redirect(scene: AccessScene): Promise<void> {
+  let leakCount = 0
+  const other = await scene.listen(
+    createServer().on('connection', (socket) => {
+      leakCount++
+      socket.destroy()
+    }),
+  )
+  const port = await scene.listen(
+    createServer((request, response) => {
+      response.writeHead(307, { location: `http://127.0.0.1:${other}${request.url}`, connection: 'close' }).end()
+    }),
+  )
+  const options = { ...(await scene.createKey()), url: `http://127.0.0.1:${port}` }
+  await each(ACTIONS, (action) => scene.start(action, options).ends('unexpected-answer'))
+  assert.equal(leakCount, 0, 'The client followed a redirect.')
+}

@@ -1,0 +1,138 @@
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { KEY_TEXT } from '../../../src/access/keys.ts'
+import { runSynod, type Run } from '../../cli/run-synod.ts'
+import { MAIN, startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { launchTlsCluster } from '../../support/tls/tls-cluster.ts'
+
+type Variables = Readonly<Record<string, string>>
+
+async function succeeds(line: string, env: Variables = {}): Promise<Run> {
+  const run = await runSynod(line.split(' '), env)
+  assert.equal(run.code, 0, run.err)
+  return run
+}
+
+async function fails(line: string, env: Variables, code: number, message: RegExp): Promise<void> {
+  const run = await runSynod(line.split(' '), env)
+  assert.match(run.err + run.out, message)
+  assert.doesNotMatch(run.err + run.out, KEY_TEXT)
+  assert.equal(run.code, code)
+}
+
+test('the commands work at a broker with TLS, from the first key to a revocation', async (t) => {
+  const started: { stop?: () => Promise<void> } = {}
+  t.after(() => started.stop?.())
+  const folder = tempDir(t)
+  const cluster = await launchTlsCluster({ folder, brokers: 1 })
+  started.stop = () => cluster.stop()
+  const { url, publicPort, secretFile, certificates } = cluster.brokers[0]!
+  const { caFile, certFile } = certificates
+  // The file lacks the settings that the broker got as flags.
+  const config = join(folder, 'broker.yaml')
+  writeFileSync(
+    config,
+    JSON.stringify({ clusterSecretFile: secretFile, public: { port: publicPort, tls: { certFile } } }),
+  )
+  const anonymous = { SYNOD_URL: url, SYNOD_CA_FILE: caFile }
+
+  const first = await succeeds(
+    `key create app --grant produce:t --grant read:t,join:g --expires 90d --config ${config}`,
+  )
+  assert.match(first.out, new RegExp(`^${KEY_TEXT.source}\n$`))
+  assert.match(first.err, /in 90 days[^]*This is the first key[^]*No key has the grant admin/)
+  const app = { ...anonymous, SYNOD_KEY: first.out }
+
+  const container = {
+    SYNOD_CLUSTER_SECRET_FILE: secretFile,
+    SYNOD_PUBLIC_PORT: String(publicPort),
+    SYNOD_PUBLIC_TLS_CERT_FILE: certFile,
+  }
+  const keyFile = join(folder, 'ops.key')
+  writeFileSync(keyFile, (await succeeds('key create ops --grant admin', container)).out)
+  const ops = { ...anonymous, SYNOD_KEY_FILE: keyFile }
+
+  await t.test('each refusal is explained, and is not retried', async () => {
+    await fails('tail t', anonymous, 1, /needs credentials.*\nSet SYNOD_KEY/)
+    await fails('topic create t', app, 1, /--add-grant 'manage:t'/)
+    await fails('tail t', { SYNOD_URL: url }, 69, /not signed by a public CA.*\nSet SYNOD_CA_FILE/)
+    await fails('whoami', { ...app, SYNOD_KEY: `${first.out}more` }, 64, /does not hold a key/)
+    await fails(
+      'doctor',
+      { ...app, SYNOD_FAILURE_DOMAIN: first.out },
+      1,
+      /contains the secret of the key[^]*lacks the grant observe/,
+    )
+    await fails(`whoami --config ${config} --url http://192.0.2.1`, {}, 64, /not used over plain HTTP/)
+    await fails('key revoke ops', ops, 64, /the last key with the grant admin/)
+  })
+
+  await t.test('a key is changed by its name', async () => {
+    const { out } = await succeeds(
+      'key alter app --add-grant manage:t --limit readBytesPerSecond=1MiB --expires never --json',
+      ops,
+    )
+    const { grants, limits, expiresAt } = JSON.parse(out) as Record<string, unknown>
+    assert.deepEqual(
+      [grants, limits, expiresAt],
+      [['produce:t', 'read:t', 'join:g', 'manage:t'], { readBytesPerSecond: 2 ** 20 }, undefined],
+    )
+    assert.match((await succeeds('key list', ops)).out, /^name +id .*\napp .* manage:t\nops .* admin\n$/)
+  })
+
+  await t.test(
+    'a worker uses a token, passes it to its command, and ends at the revocation',
+    async (inner) => {
+      await succeeds('topic create t --partitions 1', app)
+      const { out: token } = await succeeds('token create --subject ada --expires 15m', app)
+      const env = { PATH: process.env['PATH'], ...anonymous, SYNOD_KEY: token }
+      const producer = spawn(process.execPath, [MAIN, 'produce', 't'], {
+        env,
+        stdio: ['pipe', 'ignore', 'ignore'],
+      })
+      producer.stdin.end('one\n')
+      const worker = spawn(
+        process.execPath,
+        [MAIN, 'work', 't', '--group', 'g', '--', process.execPath, MAIN, 'whoami'],
+        { env },
+      )
+      inner.after(() => worker.kill('SIGKILL'))
+      const closed = once(worker, 'close')
+      let said = ''
+      for (const stream of [worker.stdout, worker.stderr])
+        stream.on('data', (data: Buffer) => (said += data.toString()))
+      await eventually(() => assert.match(said, /You are app\/ada[^]*0@0 done/), { timeoutMs: 30_000 })
+      await succeeds('key revoke app', ops)
+      assert.deepEqual(await closed, [1, null])
+      assert.match(said, /was revoked/)
+    },
+  )
+})
+
+test('synod dev creates a key beyond loopback, and a restart says what it needs', async (t) => {
+  const first = await startDev(t, { brokers: 1, args: ['--host', '0.0.0.0'] })
+  const { folder } = first
+  const keyFile = join(folder, 'admin.key')
+  assert.equal(statSync(keyFile).mode & 0o777, 0o600)
+  assert.match(readFileSync(keyFile, 'utf8'), KEY_TEXT)
+  const SYNOD_URL = `http://127.0.0.1:${new URL(first.broker('1').url).port}`
+  await fails('topic list', { SYNOD_URL }, 1, /needs credentials/)
+  await succeeds('key create ops --grant admin', { SYNOD_URL, SYNOD_KEY_FILE: keyFile })
+  await succeeds(`key revoke dev --data ${folder}`)
+  await first.stop()
+
+  const second = await startDev(t, { brokers: 1, folder })
+  assert.ok(
+    second.lines.some((line) => line.includes('"access":"own-key"')),
+    second.lines.join('\n'),
+  )
+  await second.stop()
+  const log = readFileSync(join(folder, 'broker-1.log'), 'utf8')
+  assert.doesNotMatch(log, /getCluster.*cluster-secret/, 'Polling must not fill the audit log.')
+})
