@@ -6787,6 +6787,9 @@ paths:
         - records
       summary: "Open a WebSocket session: many subscriptions and produces on one socket"
       description: A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.
+      security:
+        - bearer: []
+        - {}
       parameters:
         - schema:
             type: string
@@ -10432,6 +10435,9 @@ paths:
         - access
       summary: Show the caller, its grants and its limits
       description: A request without credentials shows what anonymous callers may do.
+      security:
+        - bearer: []
+        - {}
       responses:
         "200":
           description: The caller.

@@ -1,4 +1,5 @@
 import { browserCredentialsTarget } from './browser-credentials-target.ts'
+import { accessTarget } from './access-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import type { FuzzTarget } from './target.ts'
@@ -21,5 +22,6 @@ export const TARGETS: readonly FuzzTarget[] = [
   webSocketTarget,
   sessionTarget,
   groupTarget,
+  accessTarget,
   browserCredentialsTarget,
 ]

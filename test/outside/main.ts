@@ -4,6 +4,7 @@ import { checkWithAutobahn } from './autobahn/check.ts'
 import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
 import { checkWithJwsVectors } from './jws/check.ts'
+import { checkWithGitleaks } from './gitleaks/check.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
 import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
@@ -17,6 +18,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   proxies: checkWithProxies,
   tls: checkTls,
   jws: checkWithJwsVectors,
+  gitleaks: checkWithGitleaks,
 }
 
 const USAGE = `npm run test:outside -- [${Object.keys(CHECKS).join('] [')}] [--all-required]

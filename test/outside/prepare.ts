@@ -34,6 +34,13 @@ export function nodePackage(name: string): unknown {
   return createRequire(join(folder, 'package.json'))(name)
 }
 
+/** The path of a Go program, after building it if needed. */
+export function goProgram(name: string, versionedPackage: string): string {
+  const program = join(CACHE, name, name)
+  runScript('go.sh', versionedPackage, program)
+  return program
+}
+
 /** The path of Chromium. */
 export function chromiumProgram(): string {
   return runScript('chromium.sh')

@@ -8,6 +8,8 @@ import type { Endpoint, Route } from '../api/endpoint.ts'
 import { ACCESS_CODES, withProblems } from '../api/responses.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
 
+const OPTIONAL_CREDENTIALS = [{ bearer: [] }, {}]
+
 const INFO = {
   openapi: '3.1.0',
   info: {
@@ -23,8 +25,8 @@ const INFO = {
     contact: { name: 'Synod' },
   },
   servers: [{ url: '/', description: 'The broker that serves this document' }],
-  // The empty alternative stands for an open cluster, and for the grants of anonymous callers.
-  security: [{ bearer: [] }, {}],
+  // A cluster may be open, or give grants to anonymous callers.
+  security: OPTIONAL_CREDENTIALS,
   tags: [
     { name: 'topics', description: 'Topics and their partitions' },
     { name: 'records', description: 'Producing and reading' },
@@ -56,7 +58,7 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
 function withAccess({ access, ...route }: Route): RouteConfig {
   if (access === 'public') return { ...route, security: [] }
   const responses = withProblems(route.responses, ACCESS_CODES)
-  if (access === 'anyone') return { ...route, responses }
+  if (access === 'anyone') return { ...route, responses, security: OPTIONAL_CREDENTIALS }
   const needs =
     access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
   return { ...route, responses, description: `${route.description} Needs ${needs}.` }

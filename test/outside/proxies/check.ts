@@ -13,6 +13,7 @@ import { eventually } from '../../support/eventually.ts'
 import { call, produce } from '../../system/api.ts'
 import { installedProgram, run, type CheckOutcome } from '../prepare.ts'
 import { documentedProxies, type Proxy } from './proxies.ts'
+import { checkSmuggling } from './smuggling.ts'
 
 const ROUNDS = 20
 const README_LINES = 100_000
@@ -32,6 +33,7 @@ export async function checkWithProxies(): Promise<CheckOutcome> {
   const ports = cluster.brokers().map(({ url }) => new URL(url).port)
   const proxies = documentedProxies()
   try {
+    await checkSmuggling(cluster.brokers()[0]!.url, 'smuggled')
     for (const proxy of proxies) await checkProxy(proxy, ports, folder)
   } finally {
     await cluster.stop()
@@ -61,6 +63,8 @@ async function checkProxy(proxy: Proxy, brokerPorts: readonly string[], folder: 
       timeoutMs: 30_000,
     })
     await checkLive(url, `${proxy.program}-live`)
+    // Proxies written in Go parse the hidden request themselves, as a second one on the connection.
+    if (['nginx', 'haproxy'].includes(proxy.program)) await checkSmuggling(url, `${proxy.program}-smuggled`)
     await checkIngests(`${url}/v1/topics/${proxy.program}`, proxy, folder)
     console.log(`${proxy.program}: passed`)
   } catch (error) {

@@ -1,8 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parse } from 'yaml'
 
 import { launchDev } from '../../support/dev-cluster.ts'
+import { call, json } from '../../system/api.ts'
 import { OUTSIDE, pythonEnvironment, run, type CheckOutcome } from '../prepare.ts'
 
 const FOLDER = join(OUTSIDE, 'schemathesis')
@@ -23,7 +25,11 @@ export async function checkWithSchemathesis(): Promise<CheckOutcome> {
   try {
     const url = cluster.brokers()[0]!.url
     const configuration = ['--config-file', join(FOLDER, 'schemathesis.toml')]
-    const args = [...configuration, 'run', DOCUMENT, '--url', url, '--seed', String(SEED), '--no-color']
+    const { body } = await call(url, '/v1/keys', json('POST', { name: 'schemathesis', grants: ['admin'] }))
+    const options = ['--url', url, '--header', `Authorization: Bearer ${String(body['key'])}`, '--no-color']
+    const args = [...configuration, 'run', closedDocument(folder), '--seed', String(SEED), ...options]
+    // hooks.py keeps the cases away from this key.
+    process.env['OWN_KEY_ID'] = String(body['id'])
     code = await run(join(programs, 'schemathesis'), args, {
       cwd: FOLDER,
       onText: (piece) => {
@@ -39,4 +45,14 @@ export async function checkWithSchemathesis(): Promise<CheckOutcome> {
   if (code === 0) rmSync(folder, { recursive: true, force: true })
   else console.log(`The brokers' logs and data are in ${folder}.`)
   return { kind: code === 0 ? 'passed' : 'failed', sentence }
+}
+
+/** In the published document credentials are optional, and schemathesis would then not check that they are enforced. */
+function closedDocument(folder: string): string {
+  const file = join(folder, 'openapi.json')
+  writeFileSync(
+    file,
+    JSON.stringify({ ...parse(readFileSync(DOCUMENT, 'utf8')), security: [{ bearer: [] }] }),
+  )
+  return file
 }

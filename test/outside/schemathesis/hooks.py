@@ -1,6 +1,7 @@
 """Teaches schemathesis NDJSON, and the few rules of the API that a schema cannot express."""
 
 import json
+import os
 import re
 
 import schemathesis
@@ -13,6 +14,13 @@ def lines_of_json(ctx, value):
         return value
     text = value if isinstance(value, str) else json.dumps(value) + "\n"
     return text.encode("utf-8", errors="surrogatepass")
+
+
+@schemathesis.hook
+def before_call(ctx, case, kwargs):
+    """No case may revoke the key that all cases use, or open topics to requests without a key."""
+    if case.method != "GET" and (case.path_parameters or {}).get("key") in (os.environ["OWN_KEY_ID"], "anonymous"):
+        case.path_parameters["key"] = "A" * 12
 
 
 # A request that fits the schema is rightly rejected with one of these details.
