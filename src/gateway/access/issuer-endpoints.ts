@@ -183,10 +183,7 @@ function changedIssuerJson({ value, brokersBehind }: Propagated<Issuer>) {
   return { ...issuerJson(value), brokersBehind: brokersBehind.map(String) }
 }
 
-/** Errors: 'etag-mismatch'. */
+/** A malformed ETag matches no version. It fails only after the body is checked, so the audit log never copies a private key. */
 function requiredVersion(header = '*'): string | undefined {
-  if (header === '*') return undefined
-  const [, version] = /^"([\w-]{1,64})"$/.exec(header) ?? []
-  if (version !== undefined) return version
-  throw new SynodError('etag-mismatch', `If-Match ${header.slice(0, 80)} is not an ETag of an issuer.`)
+  return header === '*' ? undefined : (/^"([\w-]{1,64})"$/.exec(header)?.[1] ?? '')
 }

@@ -115,9 +115,9 @@ export function specOf({ kind, rules, blocked = [], issuedAfter, ...trust }: Iss
   return { kind, issuer, audience, algorithms, jwks: given, jwksUrl, ca, ...policy }
 }
 
-export function issuerJson({ name, version: _version, issuedAfterMs, ...issuer }: Issuer) {
+export function issuerJson({ name, version: _version, rules, blocked, issuedAfterMs, ...trust }: Issuer) {
   const issuedAfter = issuedAfterMs === undefined ? undefined : timeText(issuedAfterMs)
-  return { name, ...issuer, issuedAfter } as IssuerJson & { name: string }
+  return { name, ...trust, rules, blocked, issuedAfter } as IssuerJson & { name: string }
 }
 
 function timeOf(given: string): number {

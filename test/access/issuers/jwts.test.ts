@@ -183,6 +183,9 @@ test('JWTs at real brokers', async (t) => {
       assert.match(String(body['detail']), detail)
     }
     assert.deepEqual(trap.requests, [])
+    await put('odd', odd.spec({ jwks: { keys: [secret] } }), { 'if-match': 'malformed' })
+    const log = readFileSync(join(cluster.folder, 'broker-1.log'), 'utf8')
+    assert.deepEqual([log.includes('"putIssuer"'), log.includes(secret.d!)], [true, false])
     for (const more of [
       { audience: undefined },
       { kind: 'certificate' },
