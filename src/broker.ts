@@ -16,7 +16,6 @@ import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
 import { ManagementServer } from './gateway/management.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
-import { describeIssuerMetrics } from './jwt/metrics.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
 import { countStages, type Stages } from './observability/stages.ts'
@@ -176,11 +175,6 @@ class Broker implements RunningBroker {
     })
     describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
-    describeIssuerMetrics(
-      metrics,
-      () => this.#composition.control?.services.access,
-      () => engine.time.nowMs(),
-    )
     describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
     describeGroupMetrics(
       this.#metrics,

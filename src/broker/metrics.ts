@@ -1,4 +1,5 @@
 import type { UsageTable } from '../limits/usage.ts'
+import { describeIssuerMetrics } from '../jwt/metrics.ts'
 import type { Metrics, Sample } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
 import type { BrokerId } from '../types/ids.ts'
@@ -52,7 +53,12 @@ export function describeMetrics(
 }
 
 export function describeAccessMetrics(metrics: Metrics, composition: Composition, usage: UsageTable): void {
-  const { audit } = composition.engine
+  const { audit, time } = composition.engine
+  describeIssuerMetrics(
+    metrics,
+    () => composition.control?.services.access,
+    () => time.nowMs(),
+  )
   const family = (name: string, help: string, labels: string[], read: () => Sample[]) =>
     metrics.labelled(name, help, labels, () => Promise.resolve(read()))
   const samplesOf = (counts: ReadonlyMap<string, number>) =>
