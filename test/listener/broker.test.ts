@@ -73,6 +73,14 @@ test('curl produces and reads with the CA file, and the broker announces an http
   assert.ok((await curl(`${broker.url}/v1/brokers`)).includes(broker.url))
 })
 
+test('the commands in hints and on the start page use https and wss', async () => {
+  for (const path of ['/', '/v1/ws', '/v1/topics/missing', '/v1/topics/curl/subscribe']) {
+    const { text } = await tlsCall(broker.url + path, { ca, headers: { accept: 'text/markdown' } })
+    assert.match(text, /(https|wss):\/\/127/, path)
+    assert.doesNotMatch(text, /(http|ws):\/\//, path)
+  }
+})
+
 test('plain HTTP gets a problem with the right URL, and has no effect', async () => {
   const address = `127.0.0.1:${broker.publicPort}/v1/topics/plain`
   const response = await fetch(`http://${address}?a=b`, { method: 'PUT' })

@@ -1,4 +1,4 @@
-import type { RequestContext } from '../server/context.ts'
+import { hintUrl, type RequestContext } from '../server/context.ts'
 import { html, page, table, type PageFormats } from './html.ts'
 
 const ADDRESSES = [
@@ -11,15 +11,20 @@ const ADDRESSES = [
 ] as const
 
 /** The page at `/`: commands to try against this broker, and links. */
-export function startPage({ host, options: { version, autoCreateTopics } }: RequestContext): PageFormats {
-  const topic = `//${host}/v1/topics/greetings`
+export function startPage({
+  ports,
+  host,
+  options: { version, autoCreateTopics },
+}: RequestContext): PageFormats {
+  const url = hintUrl({ ports, host })
+  const topic = `${url}/v1/topics/greetings`
   const steps: readonly (readonly [about: string, line: string])[] = [
-    ...(autoCreateTopics ? [] : [['Create a topic:', `curl -X PUT http:${topic}`] as const]),
-    ['Store a record:', `curl -d hello http:${topic}/records`],
-    ['Read it, then wait for more:', `curl -N 'http:${topic}/stream?from=earliest'`],
+    ...(autoCreateTopics ? [] : [['Create a topic:', `curl -X PUT ${topic}`] as const]),
+    ['Store a record:', `curl -d hello ${topic}/records`],
+    ['Read it, then wait for more:', `curl -N '${topic}/stream?from=earliest'`],
     [
-      `In a browser console at http://${host}:`,
-      `new WebSocket('ws:${topic}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
+      `In a browser console at ${url}:`,
+      `new WebSocket('${topic.replace('http', 'ws')}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
     ],
   ]
   const links = ADDRESSES.map(([path, about]) => [html`<a href="${path}">${path}</a>`, about])

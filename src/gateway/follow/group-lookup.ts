@@ -1,17 +1,18 @@
 import { groupConfigDiffers, SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
-import type { ConsumerGroups, GroupRef } from '../../types/consumer-groups.ts'
+import type { GroupRef } from '../../types/consumer-groups.ts'
 import { groupDifferences, type GroupMode } from '../../types/group-settings.ts'
 import type { GroupInfo, GroupPosition } from '../../types/group-status.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { GatewayOptions } from '../options.ts'
-import type { Freshness, Log } from '../ports.ts'
+import type { Freshness, Log, Ports } from '../ports.ts'
 import { checkGroupName } from '../records/group-fields.ts'
+import { hintUrl } from '../server/context.ts'
 import { resolvePlan } from './resolve-plan.ts'
 import { parseFrom } from './start-position.ts'
 
 interface LookupContext {
-  readonly ports: { readonly log: Log; readonly groups: ConsumerGroups }
+  readonly ports: Pick<Ports, 'log' | 'groups' | 'cluster'>
   readonly options: Pick<GatewayOptions, 'autoCreateGroups'>
   /** The Host header, for commands in hints. */
   readonly host: string
@@ -50,7 +51,7 @@ export async function createOnFirstUse(
       'group-not-found',
       `Topic '${topic.name}' has no group '${name}', and autoCreateGroups is off.`,
       {
-        hint: `Create it: curl -X PUT http://${host}/v1/topics/${topic.name}/groups/${name}${body}`,
+        hint: `Create it: curl -X PUT ${hintUrl({ ports, host })}/v1/topics/${topic.name}/groups/${name}${body}`,
       },
     )
   }

@@ -5,7 +5,7 @@ import { hashPartition } from '../../partitioner.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { TextOrBytes } from '../../types/record.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
-import type { LookupContext, RequestContext } from '../server/context.ts'
+import { hintUrl, type LookupContext, type RequestContext } from '../server/context.ts'
 import { auditError, auditSuccess } from '../server/request-audit.ts'
 
 /** Errors: 'invalid-parameter'. */
@@ -31,7 +31,7 @@ export async function findTopic(
 /** The hint suggests a similar name that the caller may see, and the command that creates the topic. */
 export function topicNotFound({ ports, principal, host }: LookupContext, name: string): SynodError {
   const near = ports.topics.suggest(name, (topic) => permits(principal.grants, 'see-topic', { topic }))
-  const create = `curl -X PUT http://${host}/v1/topics/${name}`
+  const create = `curl -X PUT ${hintUrl({ ports, host })}/v1/topics/${name}`
   return new SynodError('topic-not-found', `There is no topic '${name}'.`, {
     hint:
       near === undefined ? `Create it: ${create}` : `Did you mean '${near}'? If not, create it: ${create}`,

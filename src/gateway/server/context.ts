@@ -50,3 +50,15 @@ export interface RequestContext extends GatewayContext {
 
 /** What it takes to look a topic up on behalf of a caller. */
 export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host'>
+
+/** The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. */
+export function hintUrl({
+  ports: { cluster },
+  host,
+}: {
+  readonly ports: Pick<Ports, 'cluster'>
+  readonly host: string
+}): string {
+  const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl
+  return publicUrl?.startsWith('https:') === true ? publicUrl : `http://${host}`
+}

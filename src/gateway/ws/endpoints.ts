@@ -14,7 +14,7 @@ import {
   topicParams,
 } from '../api/parameters.ts'
 import { PARTITION_MISSING, problems, READ_CODES, redirectResponse } from '../api/responses.ts'
-import type { RequestContext } from '../server/context.ts'
+import { hintUrl, type RequestContext } from '../server/context.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 
 /** Upgrade requests go to subscribe.ts. These handlers only see plain HTTP requests. */
@@ -106,9 +106,9 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
 function requireUpgrade(
   _request: unknown,
   _response: unknown,
-  { host, path, params }: RequestContext,
+  { ports, host, path, params }: RequestContext,
 ): never {
   throw new SynodError('upgrade-required', 'This is a WebSocket endpoint, but the request is plain HTTP.', {
-    hint: `wscat -c 'ws://${host}${path}${params.length === 0 ? '' : '?from=earliest'}'`,
+    hint: `wscat -c '${hintUrl({ ports, host }).replace('http', 'ws')}${path}${params.length === 0 ? '' : '?from=earliest'}'`,
   })
 }
