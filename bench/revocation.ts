@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { bearer } from '../test/access/secured-cluster.ts'
+import { eventually } from '../test/support/eventually.ts'
 import { upTo } from '../test/support/lists.ts'
 import { call, json } from '../test/system/api.ts'
 import { benchOptions } from './support/options.ts'
@@ -112,9 +113,9 @@ async function revokeOnce(
   { seconds, idle }: { seconds: number; idle: number },
 ) {
   const { url, topic, headers } = admin
-  await call(url, `/v1/topics/${topic}`, { ...json('PUT', { partitions: 3 }), headers })
+  await call(url, `/v1/topics/${topic}`, json('PUT', { partitions: 3 }, headers))
   const spec = { name: 'leaked', grants: [`read:${topic}`, `produce:${topic}`] }
-  const { body: key } = await call(url, '/v1/keys', { ...json('POST', spec), headers })
+  const { body: key } = await call(url, '/v1/keys', json('POST', spec, headers))
   const places = urls.map((each) => ({ url: each, topic, headers: bearer(String(key['key'])) }))
   for (let count = 1; count < idle; count++)
     await Promise.all(places.map((place) => connect(place, '/v1/ws')))
@@ -128,6 +129,7 @@ async function revokeOnce(
   ])
   let endMs = Infinity
   const bystander = post(admin, 'admin', () => performance.now() < endMs)
+  await eventually(() => assert.equal(latest.size, urls.length * Object.keys(READERS).length))
   await sleep(seconds * 1_000)
   const askedAtMs = performance.now()
   const { body } = await call(url, `/v1/keys/${String(key['id'])}`, { method: 'DELETE', headers })

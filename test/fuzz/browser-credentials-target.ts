@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { WebSocket } from 'ws'
 import { bearer } from '../access/secured-cluster.ts'
 import { startGroupBroker } from '../gateway/groups/group-broker.ts'
 import { SessionClient } from '../gateway/ws/session-client.ts'
+import { tempDir } from '../support/temp-dir.ts'
 import { call, json } from '../system/api.ts'
 import { ByteSource } from './byte-source.ts'
 import { answered, PROTOCOLS, spoiled } from './session-target.ts'
@@ -65,7 +69,12 @@ export const browserCredentialsTarget: FuzzTarget = {
   name: 'cookies, tickets and auth frames, against a real broker',
   boundedCases: 60,
   async run({ cases, seed, scope }) {
-    const { url, scene } = await startGroupBroker(asTestContext(scope), { groupShards: '1' })
+    const clusterSecretFile = join(tempDir(asTestContext(scope)), 'secret')
+    writeFileSync(clusterSecretFile, randomBytes(32).toString('hex'), { mode: 0o600 })
+    const { url, scene } = await startGroupBroker(asTestContext(scope), {
+      groupShards: '1',
+      clusterSecretFile,
+    })
     await scene([1])
     const key = String(
       (await call(url, '/v1/keys', json('POST', { name: 'a', grants: ['admin'] }))).body['key'],

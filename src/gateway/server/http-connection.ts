@@ -37,7 +37,7 @@ export class ConnectionTracker {
 
   /**
    * Registers a response. Returns undefined if no earlier response is pending, otherwise a promise that resolves when
-   * they have all been sent. The promise may never resolve if the connection closes first.
+   * they have all been sent. It also resolves if the connection closes first.
    */
   begin(request: IncomingMessage, response: ServerResponse): Promise<void> | undefined {
     const { socket } = request
@@ -60,7 +60,12 @@ export class ConnectionTracker {
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
-    socket.once('close', () => this.#connections.delete(socket))
+    socket.once('close', () => {
+      this.#connections.delete(socket)
+      // Node 20 never closes a pipelined response that was still waiting for the socket, so it would keep its resources.
+      for (const response of connection.pending)
+        if (response.socket === null && !response.destroyed) response.destroy().emit('close')
+    })
     return connection
   }
 
