@@ -25,8 +25,11 @@ export interface Access {
   identify(caller: Caller): Principal | Promise<Principal>
   /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
   resolve(identity: Identity): Principal
-  /** Calls `listener` whenever `resolve` may return something new, except for expiry. Returns a function that unsubscribes. */
-  onChange(listener: () => void): () => void
+  /**
+   * Calls `listener` whenever `resolve` may return something new, except for expiry. If it returns a promise, the broker
+   * confirms the change only after that. Returns a function that unsubscribes.
+   */
+  onChange(listener: () => Promise<void> | undefined): () => void
   /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
   createToken(principal: Principal, spec: TokenSpec): SignedToken
   /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */

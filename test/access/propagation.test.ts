@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test, type TestContext } from 'node:test'
 import { ANONYMOUS, type Principal } from '../../src/access/principal.ts'
+import { sleep } from '../../src/time/clock.ts'
 import { BY_OPERATOR } from '../support/access.ts'
 import { TestCluster, type ClusterOptions } from '../support/cluster.ts'
 
@@ -120,4 +121,16 @@ test('a broker that restarts without a majority still accepts the keys that it k
   await cluster.pass(5_000)
   await restartAlone(follower)
   assert.equal((await cluster.finish(identify(follower, text))).id, `key:${value.id}`)
+})
+
+test('a broker confirms a revocation only after it has ended the key’s open connections', async (t) => {
+  const { cluster, follower, createKey, revoke } = await start(t)
+  const { value } = await createKey()
+  let hasEnded = false
+  cluster.services(follower).access.onChange(async () => {
+    await sleep(cluster.clock, 500)
+    hasEnded = true
+  })
+  assert.deepEqual(await revoke(value.id), [])
+  assert.ok(hasEnded)
 })

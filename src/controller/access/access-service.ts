@@ -54,7 +54,9 @@ export class AccessService implements Access {
   readonly #tickets: TicketService
   readonly #applied: Call<number, undefined>
   readonly #lastUsed: Call<string, number>
-  readonly #listeners = new Set<() => void>()
+  readonly #listeners = new Set<() => Promise<void> | undefined>()
+  /** The listeners that are still acting on a change. */
+  readonly #reacting = new Set<Promise<void>>()
   readonly #catchingUp = new Waiters<0>()
   readonly #catchUpUntilMs: number
   /** A new store knows no keys, which must not look like a cluster that has none. */
@@ -96,6 +98,7 @@ export class AccessService implements Access {
       effect: () => 'read-only',
       run: async (slot, { timeoutMs }) => {
         await group.reached(slot, timeoutMs)
+        if (this.#reacting.size > 0) await Promise.all(this.#reacting)
         // Otherwise a crash could make this broker forget a revocation that it has confirmed.
         await group.replica.flushed({ clock, ms: timeoutMs, error: notStored })
         return undefined
@@ -118,10 +121,15 @@ export class AccessService implements Access {
   changed(): void {
     this.#jwts.followIssuers()
     this.use.retain((id) => this.key(id) !== undefined)
-    for (const listener of this.#listeners) listener()
+    for (const listener of this.#listeners) {
+      const reaction = listener()
+      if (reaction === undefined) continue
+      this.#reacting.add(reaction)
+      void reaction.then(() => this.#reacting.delete(reaction))
+    }
   }
 
-  onChange(listener: () => void): () => void {
+  onChange(listener: () => Promise<void> | undefined): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }

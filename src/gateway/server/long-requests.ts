@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 import type { Key } from '../../access/keys.ts'
 import type { Principal } from '../../access/principal.ts'
@@ -9,6 +10,8 @@ import { checkRule, type Admitted } from './caller.ts'
 
 /** How long before its credentials expire a request is warned. Short-lived ones are warned at half their time. */
 const EXPIRING_MS = 60_000
+/** Closing 20,000 sockets takes seconds. Without breaks, the other brokers would take this one for dead. */
+const SLICE_MS = 25
 
 /** A request that outlives the check at its start: a WebSocket, a stream, an ingest or a long poll. */
 export interface LongRequest {
@@ -37,12 +40,15 @@ interface Group {
 }
 
 /**
- * Ends long requests whose credentials are revoked, narrowed or expired. It checks them while the broker applies the
- * change, so the change holds for them before the administrator gets a response.
+ * Ends long requests whose credentials are revoked, narrowed or expired. The broker confirms a change only after these
+ * checks, so the change holds for open connections before the administrator gets a response.
  */
 export class LongRequests {
   readonly #ports: Pick<Ports, 'access'>
   readonly #groups = new Map<string, Group>()
+  /** The requests that wait for their check. */
+  readonly #due = new Map<LongRequest, Entry>()
+  #checking: Promise<void> | undefined
   #unsubscribe: (() => void) | undefined
   #changeCount = 0
 
@@ -84,15 +90,11 @@ export class LongRequests {
     const nowMs = Date.now()
     for (const { key, entries } of this.#groups.values()) {
       if (key !== undefined) this.#ports.access.noteUse(key.id)
-      for (const [request, entry] of entries) {
-        const inMs = (entry.principal.expiresAtMs ?? Infinity) - nowMs
-        if (inMs <= 0) this.#check(request, entry)
-        else if (entry.warnAtMs <= nowMs) {
-          entry.warnAtMs = Infinity
-          request.expiring?.(inMs)
-        }
-      }
+      for (const [request, entry] of entries)
+        if (Math.min(entry.warnAtMs, entry.principal.expiresAtMs ?? Infinity) <= nowMs)
+          this.#due.set(request, entry)
     }
+    void this.#checkDue()
   }
 
   close(): void {
@@ -104,15 +106,39 @@ export class LongRequests {
     this.#unsubscribe ??= this.#ports.access.onChange(() => this.#checkAll())
   }
 
-  #checkAll(): void {
+  #checkAll(): Promise<void> | undefined {
     this.#changeCount++
     for (const group of this.#groups.values()) {
       const before = group.key
       group.key = before === undefined ? undefined : this.#ports.access.key(before.id)
       // A change replaces the key's entry, so thousands of sockets of other keys cost nothing.
       if (before !== undefined && group.key === before) continue
-      for (const [request, entry] of group.entries) this.#check(request, entry)
+      for (const [request, entry] of group.entries) this.#due.set(request, entry)
     }
+    return this.#checkDue()
+  }
+
+  /** Returns a promise unless all checks are done at once. */
+  #checkDue(): Promise<void> | undefined {
+    if (this.#checking === undefined && !this.#checkSlice()) this.#checking = this.#checkRest()
+    return this.#checking
+  }
+
+  async #checkRest(): Promise<void> {
+    do await nextTurn()
+    while (!this.#checkSlice())
+    this.#checking = undefined
+  }
+
+  /** Returns whether it has finished. */
+  #checkSlice(): boolean {
+    const endMs = performance.now() + SLICE_MS
+    for (const [request, entry] of this.#due) {
+      this.#due.delete(request)
+      this.#check(request, entry)
+      if (performance.now() >= endMs) break
+    }
+    return this.#due.size === 0
   }
 
   #check(request: LongRequest, entry: Entry): void {
@@ -124,12 +150,17 @@ export class LongRequests {
       request.check(entry.principal)
     } catch (error) {
       this.#remove(before.id, request)
-      request.end(error)
+      return request.end(error)
     }
+    const nowMs = Date.now()
+    if (entry.warnAtMs > nowMs) return
+    entry.warnAtMs = Infinity
+    request.expiring?.(Math.max(0, entry.principal.expiresAtMs! - nowMs))
   }
 
   #remove(id: string, request: LongRequest): void {
     const group = this.#groups.get(id)
+    this.#due.delete(request)
     group?.entries.get(request)?.closeStream?.()
     if (group?.entries.delete(request) !== true) return
     if (group.entries.size === 0) this.#groups.delete(id)

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import { test } from 'node:test'
+import { upTo } from '../../support/lists.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakePorts } from '../fakes.ts'
+import { fakeContext, fakePorts } from '../fakes.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
 test('the long requests of a broken connection are forgotten, also a pipelined one', async (t) => {
@@ -23,4 +24,21 @@ test('the long requests of a broken connection are forgotten, also a pipelined o
   await eventually(() => assert.equal(watchedCount(), 2))
   socket.resetAndDestroy()
   await eventually(() => assert.equal(watchedCount(), 0))
+})
+
+test('ending many requests lets the event loop run, and the change waits for the last one', async (t) => {
+  const ports = fakePorts()
+  const onChange = t.mock.method(ports.access, 'onChange')
+  const { longRequests, principal, meter } = fakeContext(ports)
+  const events: string[] = []
+  const end = (): void => {
+    events.push('ended')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+  }
+  for (const _ of upTo(10)) longRequests.add(principal, { kind: 'poll', meter, check() {}, end })
+  t.mock.method(ports.access, 'resolve', () => assert.fail('revoked'))
+  setImmediate(() => events.push('other work'))
+  await onChange.mock.calls[0]!.arguments[0]()
+  assert.equal(events.length, 11)
+  assert.equal(events.at(-1), 'ended')
 })

@@ -53,7 +53,7 @@ export class SessionAccess {
     this.#principal = options.meter.principal
   }
 
-  /** Always current: the broker updates it while it applies a change. */
+  /** The broker updates it before it confirms a change of credentials. */
   get principal(): Principal {
     return this.#principal
   }
