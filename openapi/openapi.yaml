@@ -10644,6 +10644,12 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         default:
           description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
           content:
@@ -10699,6 +10705,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "422":
           description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:
