@@ -81,6 +81,14 @@ describe('the house', () => {
     )
   })
 
+  test('builds regular expressions only from constants, so that no client can supply a costly one', () => {
+    const atRunTime = /^(?!(?:export )?const [A-Z_]+ = ).*\bRegExp\(/m
+    assert.deepEqual(
+      sources.filter((path) => atRunTime.test(text(path))),
+      [],
+    )
+  })
+
   test('keeps promises out of the core', () => {
     const core = sources.filter((path) => /^src\/(paxos|detector)\//.test(path))
     assert.ok(core.length >= 10)

@@ -42,8 +42,7 @@ export interface KeyChange {
 }
 
 /** `text` is the secret. It is shown once, and only its hash is stored. */
-export function generateKey(): { readonly id: string; readonly text: string } {
-  const id = randomText(ID_LENGTH)
+export function generateKey(id = randomText(ID_LENGTH)): { readonly id: string; readonly text: string } {
   const body = `${KEY_PREFIX}${id}_${randomText(SECRET_LENGTH)}`
   return { id, text: body + checksumOf(body) }
 }

@@ -18,10 +18,10 @@ function block(page: string, language: string): string {
   return code
 }
 
-/** The documented server without TLS and passwords, inside the frame that a distribution provides. */
+/** The documented server without TLS, inside the frame that a distribution provides. */
 function nginxConfiguration(): string {
   const server = block('docs/operations.md', 'nginx')
-    .replaceAll(/^\s*(?:ssl_|satisfy|allow |deny |auth_basic).*$/gm, '')
+    .replaceAll(/^\s*ssl_.*$/gm, '')
     .replace('443 ssl', '127.0.0.1:8000')
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (kind) => `${kind}_temp_path ${kind};`,

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { TestContext } from 'node:test'
+import { generateKey } from '../src/access/keys.ts'
+import { Gateway } from '../src/gateway/gateway.ts'
+import { fakePorts } from '../test/gateway/fakes.ts'
+import { BY_OPERATOR } from '../test/support/access.ts'
+import { TestCluster } from '../test/support/cluster.ts'
+import { parseResponse, quantile } from './support/http-load.ts'
+import { benchOptions } from './support/options.ts'
+
+/**
+ * Measures what credentials add to a request, and whether the time of a rejection reveals anything. The gateway, the
+ * socket and access control are real. The log is a stub, because the noise of a disk is far larger than these
+ * differences. `npm run bench:access [-- --rounds 200 --requests 500]`
+ */
+const { rounds, requests } = benchOptions({ rounds: 200, requests: 500 }).counts
+const WARM_UP_ROUNDS = 30
+const VALUE = 'x'.repeat(100)
+const NO_HOOKS = { after() {} } as unknown as TestContext
+
+/** Starts a gateway whose access control is that of an in-memory broker. */
+async function startGateway() {
+  const cluster = await TestCluster.start(NO_HOOKS, { size: 1, config: { insecure: true } })
+  const { access } = cluster.services(1)
+  const ports = { ...fakePorts(), access }
+  for (const topic of ['orders', 'hidden']) ports.topics.add(topic)
+  const receipt = {
+    baseOffset: 0,
+    recordCount: 1,
+    appendedAtMs: 0,
+    duplicate: false,
+    leader: ports.cluster.broker,
+  }
+  ports.log.append = async () => receipt
+  const log = { info() {}, warn() {}, error: console.error }
+  const gateway = new Gateway(ports, { version: '', metrics: async () => '', log })
+  return { cluster, access, ...(await gateway.listen({ host: '127.0.0.1', port: 0 })) }
+}
+
+/** Returns a function that sends the request `requests` times, and returns the microseconds for each. */
+async function measurer(port: number, status: number, line: string, credential?: string) {
+  const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+  await once(socket, 'connect')
+  const authorization = credential === undefined ? '' : `Authorization: Bearer ${credential}\r\n`
+  const rest = line.startsWith('POST') ? `Content-Length: ${VALUE.length}\r\n\r\n${VALUE}` : '\r\n'
+  const request = Buffer.from(`${line} HTTP/1.1\r\nHost: localhost\r\n${authorization}${rest}`)
+  let left = 0
+  let finish = () => {}
+  socket.on('data', (response: Buffer) => {
+    assert.equal(parseResponse(response)?.status, status)
+    if (--left > 0) socket.write(request)
+    else finish()
+  })
+  return async () => {
+    const startMs = performance.now()
+    left = requests
+    socket.write(request)
+    await new Promise<void>((resolve) => (finish = resolve))
+    return ((performance.now() - startMs) * 1_000) / requests
+  }
+}
+
+type Measure = Awaited<ReturnType<typeof measurer>>
+
+/** The two take turns, and swap their order in each round. */
+async function compare(name: string, base: Measure, other: Measure): Promise<void> {
+  const bases: number[] = []
+  const differences: number[] = []
+  for (let round = -WARM_UP_ROUNDS; round < rounds; round++) {
+    const early = round % 2 === 0 ? await other() : undefined
+    const baseUs = await base()
+    const otherUs = early ?? (await other())
+    if (round < 0) continue
+    bases.push(baseUs)
+    differences.push(otherUs - baseUs)
+  }
+  const at = (values: number[], q: number) =>
+    quantile(
+      values.toSorted((a, b) => a - b),
+      q,
+    ).toFixed(1)
+  const spread = `quartiles ${at(differences, 0.25)} to ${at(differences, 0.75)}`
+  console.log(
+    `${name.padEnd(52)}${at(differences, 0.5).padStart(5)} µs more than ${at(bases, 0.5)} (${spread})`,
+  )
+}
+
+const open = await startGateway()
+const { cluster, access, port } = await startGateway()
+const spec = { name: 'shop', grants: ['produce:orders'], limits: {} }
+const { text: key, value } = await cluster.finish(access.createKey(spec, BY_OPERATOR))
+const produce = 'POST /v1/topics/orders/records'
+const read = (topic: string) => `GET /v1/topics/${topic}/records`
+/** The key's own id, with another secret. */
+const wrongSecret = generateKey(value.id).text
+
+await compare(
+  'produce with a key, against an open cluster',
+  await measurer(open.port, 201, produce),
+  await measurer(port, 201, produce, key),
+)
+await compare(
+  '403 for a topic that exists, against a missing one',
+  await measurer(port, 403, read('absent'), key),
+  await measurer(port, 403, read('hidden'), key),
+)
+await compare(
+  '401 for a wrong secret, against an unknown id',
+  await measurer(port, 401, read('orders'), generateKey().text),
+  await measurer(port, 401, read('orders'), wrongSecret),
+)
+process.exit(0)
