@@ -6,7 +6,6 @@ import { runProgram } from './programs.ts'
 
 export interface DebianOptions {
   readonly architecture: Architecture
-  /** xz takes about a minute. */
   readonly compression: 'xz' | 'none'
 }
 
@@ -52,7 +51,9 @@ export function buildDebianPackage(tarball: string, out: string, options: Debian
   // The package must not depend on the builder's umask.
   runProgram('chmod', ['-R', 'u=rwX,go=rX', root])
   const file = join(out, `synod_${version}_${architecture}.deb`)
-  runProgram('dpkg-deb', ['--root-owner-group', `-Z${compression}`, '--build', root, file])
+  // The default level of xz takes several times as long, for a slightly smaller file.
+  const level = compression === 'xz' ? ['-z1'] : []
+  runProgram('dpkg-deb', ['--root-owner-group', `-Z${compression}`, ...level, '--build', root, file])
   rmSync(root, { recursive: true })
   return file
 }
