@@ -9,7 +9,7 @@ const TOOL_MISSING_EXIT_CODE = 69
 
 /** The source folder, which holds the configurations and scripts. */
 export const OUTSIDE = fileURLToPath(new URL('../../../test/outside', import.meta.url))
-export const CACHE = join(OUTSIDE, '.cache')
+const CACHE = join(OUTSIDE, '.cache')
 
 export interface CheckOutcome {
   /** Missing: the machine lacks what the check needs. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { cpSync, existsSync, realpathSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import type { TestContext } from 'node:test'
 import { buildDebianPackage } from '../../packaging/debian-package.ts'
 import { NODE_VERSION, THIS_ARCHITECTURE } from '../../packaging/node-runtime.ts'
 import { buildNpmPackage } from '../../packaging/npm-package.ts'
 import { runProgram } from '../../packaging/programs.ts'
-import { CACHE, installedProgram } from '../outside/prepare.ts'
+import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { checkComposeProject } from './compose-project.ts'
@@ -17,7 +17,8 @@ import { check, nodeProgram, requireRoot } from './tools.ts'
 /** Returns the root folder of a minimal Debian without Node. The first call installs it into the cache. */
 async function freshDebian(t: TestContext): Promise<string> {
   requireRoot()
-  const cached = join(CACHE, 'debian')
+  // Not below test/, because tools that list that folder would follow its links.
+  const cached = resolve('node_modules/.cache/debian')
   if (!existsSync(cached)) {
     const unfinished = `${cached}.new`
     rmSync(unfinished, { recursive: true, force: true })
