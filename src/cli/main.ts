@@ -10,6 +10,8 @@ interface CommandModule {
   addCommand(program: Command, output: Output): void
 }
 
+const lightCommands = () => import('./light-commands.ts')
+
 /** Commands are loaded on demand to keep the start fast. */
 const COMMANDS: Readonly<
   Record<string, { readonly summary: string; readonly load: () => Promise<CommandModule> }>
@@ -18,46 +20,55 @@ const COMMANDS: Readonly<
   serve: { summary: 'run one broker in this process', load: () => import('./commands/serve.ts') },
   topic: {
     summary: 'list, create, show, trim, export, import and delete topics',
-    load: () => import('./commands/topic.ts'),
+    load: async () => (await lightCommands()).topic,
   },
-  group: { summary: 'inspect and manage consumer groups', load: () => import('./commands/group.ts') },
+  group: { summary: 'inspect and manage consumer groups', load: async () => (await lightCommands()).group },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
-    load: () => import('./commands/partition.ts'),
+    load: async () => (await lightCommands()).partition,
   },
-  broker: { summary: 'list, drain and remove brokers', load: () => import('./commands/broker.ts') },
+  broker: { summary: 'list, drain and remove brokers', load: async () => (await lightCommands()).broker },
   operation: {
     summary: 'list, wait for and cancel long-running operations',
-    load: () => import('./commands/operation.ts'),
+    load: async () => (await lightCommands()).operation,
   },
-  key: { summary: 'create, list, change and revoke keys', load: () => import('./commands/access/key.ts') },
-  token: { summary: 'create short-lived tokens', load: () => import('./commands/access/token.ts') },
+  key: { summary: 'create, list, change and revoke keys', load: async () => (await lightCommands()).key },
+  token: { summary: 'create short-lived tokens', load: async () => (await lightCommands()).token },
   issuer: {
     summary: 'accept JWTs or client certificates',
     load: () => import('./commands/access/issuer.ts'),
   },
   whoami: {
     summary: 'show your credentials and their grants',
-    load: () => import('./commands/access/whoami.ts'),
+    load: async () => (await lightCommands()).whoami,
   },
   doctor: {
     summary: 'check this machine, the settings and the cluster',
     load: () => import('./commands/doctor.ts'),
   },
   config: { summary: 'show the settings of a broker', load: () => import('./commands/config.ts') },
-  tls: { summary: 'create and inspect certificates', load: () => import('./commands/tls.ts') },
+  tls: { summary: 'create and inspect certificates', load: async () => (await lightCommands()).tls },
   'unsafe-recover': {
     summary: 'recover from one broker after the others are lost',
     load: () => import('./commands/unsafe-recover.ts'),
   },
-  produce: { summary: 'store each input line as a record', load: () => import('./commands/produce.ts') },
+  produce: {
+    summary: 'store each input line as a record',
+    load: async () => (await lightCommands()).produce,
+  },
   tail: { summary: 'print records as they arrive', load: () => import('./commands/tail.ts') },
   work: {
     summary: 'run a command for each record of a consumer group',
     load: () => import('./commands/work.ts'),
   },
-  cluster: { summary: 'show the brokers and the controller', load: () => import('./commands/cluster.ts') },
-  completion: { summary: 'print a shell completion script', load: () => import('./commands/completion.ts') },
+  cluster: {
+    summary: 'show the brokers and the controller',
+    load: async () => (await lightCommands()).cluster,
+  },
+  completion: {
+    summary: 'print a shell completion script',
+    load: async () => (await lightCommands()).completion,
+  },
 }
 const VARIABLES_TEXT = `Variables:
   SYNOD_URL       any broker of the cluster

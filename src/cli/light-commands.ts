@@ -1,0 +1,13 @@
+// These commands need no large library, so they load together. Loading each one separately would add 25 files to the package.
+export * as broker from './commands/broker.ts'
+export * as cluster from './commands/cluster.ts'
+export * as completion from './commands/completion.ts'
+export * as group from './commands/group.ts'
+export * as key from './commands/access/key.ts'
+export * as operation from './commands/operation.ts'
+export * as partition from './commands/partition.ts'
+export * as produce from './commands/produce.ts'
+export * as tls from './commands/tls.ts'
+export * as token from './commands/access/token.ts'
+export * as topic from './commands/topic.ts'
+export * as whoami from './commands/access/whoami.ts'
