@@ -32,7 +32,9 @@ async function main(): Promise<void> {
     const offer = async (title: string, keyOf: (caller: number) => string): Promise<void> => {
       const runs = keys.map((_, caller) => {
         const perSecond = peak * (caller === FLOODS ? MODEST_SHARE : counts.times / FLOODS)
-        return new OpenLoadRun({ ...load, ...counts, key: keyOf(caller), perSecond }).run()
+        // The broker closes a connection that sends nothing for five seconds after it was opened.
+        const connections = Math.min(counts.connections, perSecond * 4)
+        return new OpenLoadRun({ ...load, ...counts, connections, key: keyOf(caller), perSecond }).run()
       })
       console.log(`\n${title}`)
       for (const [caller, result] of (await Promise.all(runs)).entries())
