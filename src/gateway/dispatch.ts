@@ -1,13 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { z } from '@hono/zod-openapi'
 
 import { UNKNOWN_CALLER } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
 import { Meter } from '../limits/meter.ts'
-import { invariant } from '../types/invariant.ts'
 import { withAudit } from './api/audited-endpoint.ts'
-import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
+import type { BodyKind, Route } from './api/endpoint.ts'
+import { RouteTable } from './api/route-table.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
 import type { ProduceParts } from './records/append.ts'
@@ -215,92 +214,4 @@ function checkJsonType(request: IncomingMessage, route: Route, body: Buffer): vo
     `The content type '${type.slice(0, 100)}' is not supported.`,
     { hint: `Send JSON with Content-Type: ${documented}.` },
   )
-}
-
-interface Match {
-  readonly endpoint: Endpoint
-  readonly queryNames: readonly string[]
-  readonly params: readonly string[]
-}
-
-interface PathEntry {
-  /** Undefined marks a path parameter. */
-  readonly segments: readonly (string | undefined)[]
-  readonly routes: Map<string, Omit<Match, 'params'>>
-}
-
-/** Finds the endpoint for a method and path. */
-export class RouteTable {
-  readonly #byLength = new Map<number, PathEntry[]>()
-
-  constructor(endpoints: readonly Endpoint[]) {
-    for (const endpoint of endpoints) this.#add(endpoint)
-  }
-
-  /** Errors: 'not-found', 'method-not-allowed' with `allow`, 'malformed-request'. */
-  match(method: string, path: string): Match {
-    const segments = path.split('/')
-    const entry = this.#find(segments)
-    if (entry === undefined) throw new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)
-    const route = entry.routes.get(method === 'HEAD' ? 'GET' : method)
-    if (route === undefined) {
-      const allow = allowOf(entry)
-      const detail = `'${path.slice(0, 300)}' does not support ${method.slice(0, 20)}.`
-      throw new SynodError('method-not-allowed', detail, {
-        hint: `Use one of: ${allow.join(', ')}.`,
-        facts: { allow },
-      })
-    }
-    const params: string[] = []
-    for (let index = 0; index < segments.length; index++)
-      if (entry.segments[index] === undefined) params.push(decode(segments[index]!))
-    return { endpoint: route.endpoint, queryNames: route.queryNames, params }
-  }
-
-  /** The methods that a path supports. Empty if the path is unknown. */
-  methods(path: string): readonly string[] {
-    const entry = this.#find(path.split('/'))
-    return entry === undefined ? [] : allowOf(entry)
-  }
-
-  #find(segments: readonly string[]): PathEntry | undefined {
-    return this.#byLength.get(segments.length)?.find((entry) => isAt(entry, segments))
-  }
-
-  #add(endpoint: Endpoint): void {
-    const { path, method, request } = endpoint.route
-    const segments = path.split('/').map((segment) => (segment.startsWith('{') ? undefined : segment))
-    const entries = this.#byLength.get(segments.length) ?? []
-    this.#byLength.set(segments.length, entries)
-    const shape = segments.map((segment) => segment ?? '{}').join('/')
-    let entry = entries.find((known) => known.segments.map((segment) => segment ?? '{}').join('/') === shape)
-    if (entry === undefined) entries.push((entry = { segments, routes: new Map() }))
-    const queryNames = request?.query instanceof z.ZodObject ? Object.keys(request.query.shape) : []
-    invariant(!entry.routes.has(method.toUpperCase()), 'Two endpoints have the same method and path.')
-    entry.routes.set(method.toUpperCase(), { endpoint, queryNames })
-  }
-}
-
-function isAt(entry: PathEntry, segments: readonly string[]): boolean {
-  for (let index = 0; index < segments.length; index++) {
-    const segment = entry.segments[index]
-    if (segment === undefined ? segments[index] === '' : segment !== segments[index]) return false
-  }
-  return true
-}
-
-function allowOf(entry: PathEntry): string[] {
-  const methods = [...entry.routes.keys()]
-  return [...methods, ...(methods.includes('GET') ? ['HEAD'] : []), 'OPTIONS']
-}
-
-function decode(segment: string): string {
-  if (!segment.includes('%')) return segment
-  try {
-    return decodeURIComponent(segment)
-  } catch {
-    throw new SynodError('malformed-request', `'${segment.slice(0, 200)}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a literal percent sign as %25.',
-    })
-  }
 }

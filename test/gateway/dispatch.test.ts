@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib'
 
 import { openGateway, openWithTopic, problem } from './support/open-gateway.ts'
 import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
-import { RouteTable } from '../../src/gateway/dispatch.ts'
+import { RouteTable } from '../../src/gateway/api/route-table.ts'
 import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
 import { produceRecord } from '../../src/gateway/produce/produce.ts'
 

@@ -11,7 +11,7 @@ import { pluck, upTo } from '../../support/lists.ts'
 import { failWith, fakeContext, fakePorts } from '../fakes.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { RouteTable } from '../../../src/gateway/dispatch.ts'
+import { RouteTable } from '../../../src/gateway/api/route-table.ts'
 import { READ_ENDPOINTS } from '../../../src/gateway/read/endpoints.ts'
 import { parseQuery } from '../../../src/gateway/server/request.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 
 import { SynodError } from '../../../src/errors.ts'
-import { RouteTable } from '../../../src/gateway/dispatch.ts'
+import { RouteTable } from '../../../src/gateway/api/route-table.ts'
 import { ENDPOINTS } from '../../../src/gateway/docs/endpoints.ts'
 import { COMMON_CODES } from '../../../src/gateway/api/responses.ts'
 import { problemSchema } from '../../../src/gateway/api/schemas.ts'
