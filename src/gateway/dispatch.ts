@@ -9,6 +9,7 @@ import type { BodyKind, Route } from './api/endpoint.ts'
 import { RouteTable } from './api/route-table.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
+import { sentToEventSource } from './read/events.ts'
 import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
@@ -176,7 +177,7 @@ export class Dispatcher {
   }
 
   /** Sends the error as a problem, unless the client has disconnected or the response has started. */
-  #fail(request: IncomingMessage, response: ServerResponse, context: RequestContext, error: unknown): void {
+  #fail(request: IncomingMessage, response: ServerResponse, context: UnroutedContext, error: unknown): void {
     if (error instanceof ClientGone || response.destroyed) return
     if (!(error instanceof SynodError))
       this.#gateway.options.log.error(
@@ -188,6 +189,7 @@ export class Dispatcher {
     const isIdempotent =
       request.headers['idempotency-key'] !== undefined || request.headers['producer-id'] !== undefined
     const problem = toProblem(error, context.requestId, context.path, isIdempotent)
+    if (context.operationId === 'followEvents' && sentToEventSource(request, response, problem)) return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
     const explained = withResourceMetadata(withCredentialsHint(problem, request), context.ports, context.host)

@@ -27,8 +27,7 @@ const RECONNECT_CODES: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted
 
 /**
  * Sends one server-sent event per record. Its id is the cursor after the record.
- * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets
- * transient failures as a `problem` event, as all clients do once the headers are sent. Other failures are thrown.
+ * Once the headers are sent, a failure is a `problem` event. Earlier ones are thrown.
  */
 export async function handleEvents(
   request: IncomingMessage,
@@ -39,16 +38,32 @@ export async function handleEvents(
   try {
     await follow(request, response, context, input)
   } catch (error) {
+    if (!response.headersSent) throw error
     const { requestId, path, options } = context
-    const problem = toProblem(error, requestId, path)
-    if (!response.headersSent) {
-      const isEventSource = request.headers.accept?.includes('text/event-stream') === true
-      if (!isEventSource || !(problem.retryable || RECONNECT_CODES.includes(problem.code))) throw error
-      response.writeHead(200, HEADERS)
-    }
     if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
-    response.end(`retry: ${RETRY_MS}\n${problemEvent(problem)}`)
+    endWithRetry(response, toProblem(error, requestId, path))
   }
+}
+
+/**
+ * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets
+ * transient failures as a `problem` event, also those before the handler, as when a starting broker cannot check
+ * credentials yet. Returns false, without responding, for other clients and failures.
+ */
+export function sentToEventSource(
+  request: IncomingMessage,
+  response: ServerResponse,
+  problem: Problem,
+): boolean {
+  const isEventSource = request.headers.accept?.includes('text/event-stream') === true
+  if (!isEventSource || !(problem.retryable || RECONNECT_CODES.includes(problem.code))) return false
+  response.writeHead(200, HEADERS)
+  endWithRetry(response, problem)
+  return true
+}
+
+function endWithRetry(response: ServerResponse, problem: Problem): void {
+  response.end(`retry: ${Math.max(RETRY_MS, problem.retryAfterMs ?? 0)}\n${problemEvent(problem)}`)
 }
 
 function problemEvent(problem: Problem): string {

@@ -148,3 +148,11 @@ test('an id beyond the end of a restored topic is a reset', async (t) => {
   const seen = await listen(t, `${url}${EVENTS}`, { 'Last-Event-ID': id })
   await eventually(() => assert.match(seen.text(), /event: reset\ndata: .*"offset-out-of-range"[^]*"a"/))
 })
+
+test('an EventSource keeps trying while a starting broker cannot identify callers', async (t) => {
+  const { url, ports } = await openWithTopic(t)
+  t.mock.method(ports.access, 'identify', failWith('no-leader', 'This broker is starting.'))
+  const response = await fetch(`${url}/v1/topics/t/events`, { headers: { accept: 'text/event-stream' } })
+  assert.equal(response.status, 200)
+  assert.match(await response.text(), /^retry: 1000\nevent: problem\ndata: .*"code":"no-leader"/)
+})
