@@ -2,7 +2,8 @@ import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { Identity } from './principal.ts'
 
 export const TOKEN_PREFIX = 'synod_token_'
-export const TOKEN_TEXT = /synod_token_[\w-]+\.[\w-]{43}/
+/** A match ends at the next prefix. Otherwise a URL full of prefixes would take quadratic time. */
+export const TOKEN_TEXT = /synod_token_(?:(?!synod_token_)[\w-])+\.[\w-]{43}/
 export const TOKEN_LIFETIME_MS = { default: 3_600_000, max: 24 * 3_600_000 }
 /** How long a login lasts at most, and a token that it creates. Unlike the cookie, scripts can read that token. */
 export const LOGIN_MS = { max: 12 * 3_600_000, token: 600_000 }

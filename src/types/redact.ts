@@ -17,8 +17,11 @@ export const SECRET_NAMES = [
  * credential is still mostly a secret. The id of a key is public, so it stays.
  */
 const OWN_CREDENTIALS = /(synod_(?:key_[0-9A-Za-z]{12}_|key_|token_|ticket_))[\w.%-]{16,}/g
-/** The optional part lets each match consume its word. Otherwise a crafted path would take quadratic time. */
-const JWT_CANDIDATES = /eyJ[\w-]*(\.eyJ[\w.-]*)?/g
+/**
+ * The optional part lets each match consume its word. Otherwise a crafted path would take quadratic time. JSON escapes are
+ * consumed too, because one can end in `e`, and replacing that digit would break the JSON.
+ */
+const JWT_CANDIDATES = /\\\\|\\u[\da-f]{4}|eyJ[\w-]*(\.eyJ[\w.-]*)?/g
 
 /** Hides credentials that a client has put in the wrong place, such as a path or a name. Valid JSON stays valid. */
 export function redact(text: string): string {

@@ -67,6 +67,13 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
     )
   })
 
+  await t.test(
+    'a stranger cannot stop a broker with text that looks like a JWT once it is escaped',
+    async () => {
+      assertProblem(await as(undefined, 'GET /livez?%1EyJ.eyJ=1'), 'unknown-parameter')
+    },
+  )
+
   await t.test('a rejection is the same whether or not the topic exists', async () => {
     const { key } = await createKey(['read:orders*'])
     const rejection = async (topic: string) => {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import fc from 'fast-check'
 import { generateKey } from '../../src/access/keys.ts'
-import { redact } from '../../src/types/redact.ts'
+import { TOKEN_TEXT } from '../../src/access/tokens.ts'
+import { redact, redactJson } from '../../src/types/redact.ts'
 
 test('hides even a truncated key, but keeps its id', () => {
   const { id, text } = generateKey()
@@ -14,7 +16,17 @@ test('hides a JWT, but no ordinary name', () => {
     assert.equal(redact(name), name)
 })
 
+test('keeps JSON valid, and hides a JWT behind any escape', () => {
+  const parts = ['\x1e', '\ud80e', '\\', '"', '\n', 'u001', 'e', 'yJ', '.eyJ', 'synod_token_', 'a'.repeat(16)]
+  const texts = fc.array(fc.constantFrom(...parts)).map((chosen) => chosen.join(''))
+  fc.assert(
+    fc.property(texts, (text) => !redactJson(`${text}eyJa.eyJb.SIGNATURE`).includes('SIGNATURE')),
+    { numRuns: 2_000, examples: [['\x1eyJ.eyJ'], ['\\u001']] },
+  )
+})
+
 test('takes linear time', { timeout: 10_000 }, () => {
   const text = 'eyJ-'.repeat(500_000)
   assert.equal(redact(text), text)
+  assert.equal(TOKEN_TEXT.test('synod_token_'.repeat(200_000)), false)
 })
