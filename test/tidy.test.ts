@@ -113,9 +113,12 @@ describe('the house', () => {
     assert.deepEqual(
       late.filter(
         (path) =>
-          !['src/cli/main.ts', 'src/cli/commands/serve.ts', 'src/cli/commands/unsafe-recover.ts'].includes(
-            path,
-          ),
+          ![
+            'src/cli/main.ts',
+            'src/cli/access/admin-options.ts',
+            'src/cli/commands/serve.ts',
+            'src/cli/commands/unsafe-recover.ts',
+          ].includes(path),
       ),
       [],
     )

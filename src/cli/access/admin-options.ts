@@ -25,9 +25,10 @@ export async function applyAdminOptions(
   if (!isAsked && !isInBrokerEnvironment()) return
   // Loaded late, because the schema of the settings would slow down the start of every command.
   const { actAsAdministrator, brokerOfDevFolder, brokerOfSettings } = await import('./cluster-secret.ts')
-  const broker = await (data === undefined
-    ? brokerOfSettings({ file: config, env: process.env, flags })
-    : brokerOfDevFolder(data))
+  const broker =
+    data === undefined
+      ? brokerOfSettings({ file: config, env: process.env, flags })
+      : await brokerOfDevFolder(data)
   const source = command.getOptionValueSource('url')
   const isUrlChosen = source === 'cli' || (source === 'env' && !isAsked)
   if (!isUrlChosen) command.setOptionValueWithSource('url', broker.url, 'config')

@@ -16,7 +16,7 @@ export interface LocalBroker {
 }
 
 /** Reads a broker's settings, and trusts its certificate from now on. */
-export async function brokerOfSettings(input: ConfigInput): Promise<LocalBroker> {
+export function brokerOfSettings(input: ConfigInput): LocalBroker {
   let settings: ReturnType<typeof loadAdminSettings>
   try {
     settings = loadAdminSettings(input)
@@ -24,7 +24,7 @@ export async function brokerOfSettings(input: ConfigInput): Promise<LocalBroker>
     throw asCommandError(error)
   }
   const { certFile } = settings.public.tls
-  if (certFile !== undefined) await trustBrokerCertificate(certFile)
+  if (certFile !== undefined) trustBrokerCertificate(certFile)
   return { url: listenerUrl(settings.public), secret: settings.clusterSecrets[0] }
 }
 

@@ -1,4 +1,5 @@
-import type { ConnectionOptions } from 'node:tls'
+import { X509Certificate } from 'node:crypto'
+import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
 import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
 import { readNamedFile, variable } from './credentials.ts'
 
@@ -14,15 +15,13 @@ function tlsOptions(): ConnectionOptions {
 }
 
 /** Also accepts the chain in a broker's certificate file, and that broker under any name, such as localhost. */
-export async function trustBrokerCertificate(certFile: string): Promise<void> {
-  const [tls, { X509Certificate }] = await Promise.all([import('node:tls'), import('node:crypto')])
+export function trustBrokerCertificate(certFile: string): void {
   const chain = readCertificates('public.tls.certFile', certFile)
   const own = new X509Certificate(chain).raw
   options = {
-    ca: [chain, tlsOptions().ca ?? tls.rootCertificates].flat(),
+    ca: [chain, tlsOptions().ca ?? rootCertificates].flat(),
     allowPartialTrustChain: true,
-    checkServerIdentity: (host, peer) =>
-      own.equals(peer.raw) ? undefined : tls.checkServerIdentity(host, peer),
+    checkServerIdentity: (host, peer) => (own.equals(peer.raw) ? undefined : checkServerIdentity(host, peer)),
   }
   dispatcher = undefined
 }

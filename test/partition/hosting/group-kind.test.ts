@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { BY_OPERATOR } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import { groupKinds, INTERNAL_TOPICS } from '../../../src/broker/group-kinds.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'

@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import type { Topics } from '../../../src/gateway/ports.ts'
 import type { TopicConfig } from '../../../src/types/topic-settings.ts'
 import type { Random } from '../../support/random.ts'

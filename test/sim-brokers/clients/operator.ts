@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import type { OperationsPort, Ports } from '../../../src/gateway/ports.ts'
 import type { BrokerId } from '../../../src/types/ids.ts'
 import type { Operation } from '../../../src/types/operation.ts'

@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
 import type { Random } from '../../support/random.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'

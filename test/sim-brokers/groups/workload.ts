@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { BY_OPERATOR } from '../../support/access.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import type { GroupStatus } from '../../../src/types/group-status.ts'
 import type { StoredRecord } from '../../../src/types/record.ts'
 import type { Topic } from '../../../src/types/topic.ts'

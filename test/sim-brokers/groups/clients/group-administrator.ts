@@ -1,4 +1,4 @@
-import { BY_OPERATOR } from '../../../support/access.ts'
+import { BY_OPERATOR } from '../../../access/open-access.ts'
 import type { GroupChange } from '../../../../src/types/consumer-groups.ts'
 import type { GroupStatus } from '../../../../src/types/group-status.ts'
 import { LEASE_MS, type ADMIN_ACTIONS } from '../swarm.ts'
