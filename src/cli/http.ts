@@ -52,13 +52,17 @@ export class ProblemError extends CommandError {
 }
 
 export function isUnauthenticated(error: unknown): boolean {
-  return error instanceof ProblemError && error.status === 401
+  return (
+    error instanceof ProblemError && ['unauthenticated', 'token-expired'].includes(error.problem.code ?? '')
+  )
 }
 
 /** The broker's general hints about access are written for HTTP clients. */
-function hintOf({ code, scope = '', hint }: Problem): string | undefined {
+function hintOf({ code, scope = '', hint, retryAfterMs = 1_000 }: Problem): string | undefined {
   if (code === 'forbidden' && scope !== '' && hint?.includes('synod issuer') !== true)
     return `See your grants with \`synod whoami\`. An administrator can run: synod key alter KEY --add-grant '${scope}'`
+  if (code === 'rate-limited')
+    return `Try again in ${Math.ceil(retryAfterMs / 1_000)} s. \`synod whoami\` shows your limits.`
   if (code === 'token-expired') return 'Put a new token into SYNOD_KEY or SYNOD_KEY_FILE.'
   if (code === 'unauthenticated' && hint?.includes('Authorization') === true)
     return 'Set SYNOD_KEY to a key, or SYNOD_KEY_FILE to a file that holds one. `synod key create` creates keys.'

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { keyFromEnvironment } from './access/credentials.ts'
 import { CommandError, EXIT } from './exit-codes.ts'
-import { NoResponseError, ProblemError } from './http.ts'
+import { isUnauthenticated, NoResponseError, ProblemError } from './http.ts'
 import type { Output } from './output.ts'
 
 const BACKOFF_MS = { first: 100, max: 2_000 }
@@ -28,9 +29,12 @@ export async function retryFor<Result>(
     limitedAtMs = undefined
   }
   for (;;) {
+    const key = keyFromEnvironment()
     try {
       return await attempt(onProgress)
     } catch (error) {
+      // A stream ends when its credentials do, and SYNOD_KEY_FILE may already hold their successor.
+      if (isUnauthenticated(error) && keyFromEnvironment() !== key) continue
       const { code, retryAfterMs = 0 } = error instanceof ProblemError ? error.problem : {}
       const isLimited = code === 'rate-limited'
       const pauseMs = isLimited ? Math.max(backoffMs, retryAfterMs) : backoffMs

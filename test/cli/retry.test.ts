@@ -33,4 +33,14 @@ describe('retryFor', () => {
     await assert.rejects(retryFor(0, silent, refuse(true)), ProblemError)
     assert.equal(count, 2)
   })
+
+  test('waits as long as a rate limit asks, and gives up on one that lasts a minute', async () => {
+    const limited = (retryAfterMs: number) =>
+      new ProblemError(429, { code: 'rate-limited', retryable: true, retryAfterMs })
+    const startsMs: number[] = []
+    const attempt = () => Promise.reject(limited(startsMs.push(performance.now()) === 1 ? 300 : 61_000))
+    await assert.rejects(retryFor(Infinity, { note: () => {} }, attempt), ProblemError)
+    assert.equal(startsMs.length, 2)
+    assert.ok(startsMs[1]! - startsMs[0]! > 250, 'The first backoff alone is 100 ms.')
+  })
 })

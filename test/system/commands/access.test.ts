@@ -3,12 +3,13 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import { KEY_TEXT } from '../../../src/access/keys.ts'
 import { runSynod, type Run } from '../../cli/run-synod.ts'
 import { MAIN, startDev } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
+import { replaceFile } from '../../support/tls/certificates.ts'
 import { launchTlsCluster } from '../../support/tls/tls-cluster.ts'
 
 type Variables = Readonly<Record<string, string>>
@@ -24,6 +25,19 @@ async function fails(line: string, env: Variables, code: number, message: RegExp
   assert.match(run.err + run.out, message)
   assert.doesNotMatch(run.err + run.out, KEY_TEXT)
   assert.equal(run.code, code)
+}
+
+function start(t: TestContext, args: readonly string[], env: Variables, input = '') {
+  const child = spawn(process.execPath, [MAIN, ...args], { env })
+  t.after(() => child.kill('SIGKILL'))
+  child.stdin.end(input)
+  let said = ''
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (data: Buffer) => (said += data.toString()))
+  return {
+    closed: once(child, 'close'),
+    says: (text: RegExp) => within(30_000, () => assert.match(said, text)),
+  }
 }
 
 test('the commands work at a broker with TLS, from the first key to a revocation', async (t) => {
@@ -86,33 +100,31 @@ test('the commands work at a broker with TLS, from the first key to a revocation
     assert.match((await succeeds('key list', ops)).out, /^name +id .*\napp .* manage:t\nops .* admin\n$/)
   })
 
-  await t.test(
-    'a worker uses a token, passes it to its command, and ends at the revocation',
-    async (inner) => {
-      await succeeds('topic create t --partitions 1', app)
-      const { out: token } = await succeeds('token create --subject ada --expires 15m', app)
-      const env = { PATH: process.env['PATH'], ...anonymous, SYNOD_KEY: token }
-      const producer = spawn(process.execPath, [MAIN, 'produce', 't'], {
-        env,
-        stdio: ['pipe', 'ignore', 'ignore'],
-      })
-      producer.stdin.end('one\n')
-      const worker = spawn(
-        process.execPath,
-        [MAIN, 'work', 't', '--group', 'g', '--', process.execPath, MAIN, 'whoami'],
-        { env },
-      )
-      inner.after(() => worker.kill('SIGKILL'))
-      const closed = once(worker, 'close')
-      let said = ''
-      for (const stream of [worker.stdout, worker.stderr])
-        stream.on('data', (data: Buffer) => (said += data.toString()))
-      await eventually(() => assert.match(said, /You are app\/ada[^]*0@0 done/), { timeoutMs: 30_000 })
-      await succeeds('key revoke app', ops)
-      assert.deepEqual(await closed, [1, null])
-      assert.match(said, /was revoked/)
-    },
-  )
+  await t.test('tail continues with the key that replaces a revoked one in its file', async (inner) => {
+    const file = join(folder, 'reader.key')
+    const newKey = async (name: string) =>
+      replaceFile(file, (await succeeds(`key create ${name} --grant read:r`, ops)).out)
+    await Promise.all([newKey('old'), succeeds('topic create r --partitions 1', ops)])
+    const reader = start(inner, ['tail', 'r', '--from', 'earliest'], { ...anonymous, SYNOD_KEY_FILE: file })
+    start(inner, ['produce', 'r'], ops, 'one\n')
+    await reader.says(/one/)
+    await newKey('new')
+    await succeeds('key revoke old', ops)
+    start(inner, ['produce', 'r'], ops, 'two\n')
+    await reader.says(/^[^\n]*one\n[^\n]*two\n$/)
+  })
+
+  await t.test('a worker passes its token to its command, and ends at a revocation', async (inner) => {
+    await succeeds('topic create t --partitions 1', app)
+    const { out: token } = await succeeds('token create --subject ada --expires 15m', app)
+    const env = { ...anonymous, SYNOD_KEY: token }
+    start(inner, ['produce', 't'], env, 'one\n')
+    const worker = start(inner, ['work', 't', '--group', 'g', '--', process.execPath, MAIN, 'whoami'], env)
+    await worker.says(/You are app\/ada[^]*0@0 done/)
+    await succeeds('key revoke app', ops)
+    assert.deepEqual(await worker.closed, [1, null])
+    await worker.says(/was revoked/)
+  })
 })
 
 test('synod dev creates a key beyond loopback, and a restart says what it needs', async (t) => {
