@@ -166,7 +166,11 @@ class Broker implements RunningBroker {
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
-    secrets.on('change', (change) => engine.audit.recordLogged(change))
+    secrets.on('change', (change) => {
+      engine.audit.recordLogged(change)
+      if (change.event === 'cluster-secrets-changed')
+        this.#composition.control?.services.access.changed({ hasNewSecrets: true })
+    })
     this.#gateway = this.#buildGateway()
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),

@@ -9,6 +9,7 @@ import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts
 import {
   LOGIN_LENGTH_MAX,
   SECRET_TOKEN_MS_MAX,
+  signerOf,
   signToken,
   TOKEN_LENGTH_MAX,
   TOKEN_PREFIX,
@@ -107,6 +108,12 @@ export class Authenticator {
     const { expiresAtMs } = identity
     if (expiresAtMs <= this.#options.wallMs())
       throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
+    // Open connections and tickets outlast the check of the signature. With this code, clients get a new token.
+    if (
+      'signer' in identity &&
+      !this.#options.clusterSecrets().some((each) => signerOf(each) === identity.signer)
+    )
+      throw new SynodError('token-expired', 'The cluster secret that signed the token was removed.')
     if (identity.kind === 'jwt') return this.#ofIssued(identity)
     if (identity.kind === 'cluster-secret')
       return { id: CLUSTER_SECRET, name: CLUSTER_SECRET, identity, grants: ADMIN, limits: {}, expiresAtMs }

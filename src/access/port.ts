@@ -13,6 +13,9 @@ export interface Propagated<Value> {
   readonly brokersBehind: readonly BrokerId[]
 }
 
+/** `hasNewSecrets`: the cluster secrets have changed, which can end a token although its key is the same. */
+export type ChangeListener = (hasNewSecrets?: boolean) => Promise<void> | undefined
+
 /**
  * Access control, as the gateway sees it. Besides the listed errors, each change can fail with 'forbidden',
  * 'unauthenticated', 'upgrade-unfinished', 'no-leader', 'no-quorum' or 'outcome-unknown'.
@@ -29,7 +32,7 @@ export interface Access {
    * Calls `listener` whenever `resolve` may return something new, except for expiry. If it returns a promise, the broker
    * confirms the change only after that. Returns a function that unsubscribes.
    */
-  onChange(listener: () => Promise<void> | undefined): () => void
+  onChange(listener: ChangeListener): () => void
   /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
   createToken(principal: Principal, spec: TokenSpec): SignedToken
   /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */

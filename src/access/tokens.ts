@@ -16,6 +16,9 @@ export const SECRET_TOKEN_MS_MAX = 60_000
 
 export type TokenClaims = Extract<Identity, { kind: 'token' | 'jwt' | 'cluster-secret' }>
 
+/** The identity in a token. It holds only while the cluster accepts the secret that `signerOf` names. */
+export type VerifiedClaims = TokenClaims & { readonly signer: string }
+
 export interface SignedToken {
   readonly token: string
   readonly expiresAtMs: number
@@ -23,12 +26,14 @@ export interface SignedToken {
 
 /** A token is `synod_token_<claims>.<HMAC-SHA256>` in base64url. It is stored nowhere, so creating one needs no write. */
 export function signToken(clusterSecret: Buffer, claims: TokenClaims): string {
-  const body = TOKEN_PREFIX + Buffer.from(JSON.stringify(claims)).toString('base64url')
+  // Claims that come from another token still name its signer.
+  const json = JSON.stringify({ ...claims, signer: undefined })
+  const body = TOKEN_PREFIX + Buffer.from(json).toString('base64url')
   return `${body}.${signatureOf(clusterSecret, body)}`
 }
 
 /** The claims, if one of the secrets has signed the token. The caller checks the expiry. */
-export function verifyToken(clusterSecrets: readonly Buffer[], token: string): TokenClaims | undefined {
+export function verifyToken(clusterSecrets: readonly Buffer[], token: string): VerifiedClaims | undefined {
   const dot = token.lastIndexOf('.')
   if (dot === -1) return undefined
   const body = token.slice(0, dot)
@@ -38,8 +43,15 @@ export function verifyToken(clusterSecrets: readonly Buffer[], token: string): T
     const expected = Buffer.from(signatureOf(secret, body))
     return expected.length === given.length && timingSafeEqual(expected, given)
   }
-  if (!clusterSecrets.some(isSignedBy)) return undefined
-  return JSON.parse(Buffer.from(body.slice(TOKEN_PREFIX.length), 'base64url').toString()) as TokenClaims
+  const secret = clusterSecrets.find(isSignedBy)
+  if (secret === undefined) return undefined
+  const json = Buffer.from(body.slice(TOKEN_PREFIX.length), 'base64url').toString()
+  return Object.assign(JSON.parse(json) as TokenClaims, { signer: signerOf(secret) })
+}
+
+/** Names a cluster secret alike at all brokers, without revealing it. */
+export function signerOf(clusterSecret: Buffer): string {
+  return derivedFrom(clusterSecret).signer
 }
 
 /** A token that makes the holder of the cluster secret an administrator. That holder can read all data anyway. */
@@ -47,14 +59,23 @@ export function clusterSecretToken(clusterSecret: Buffer, nowMs = Date.now()): s
   return signToken(clusterSecret, { kind: 'cluster-secret', expiresAtMs: nowMs + SECRET_TOKEN_MS_MAX / 2 })
 }
 
-const signingKeys = new WeakMap<Buffer, Buffer>()
+function signatureOf(clusterSecret: Buffer, body: string): string {
+  return createHmac('sha256', derivedFrom(clusterSecret).key).update(body).digest('base64url')
+}
+
+const derived = new WeakMap<Buffer, { readonly key: Buffer; readonly signer: string }>()
 
 /** Brokers also prove the cluster secret to each other. A derived key keeps those proofs and tokens apart. */
-function signatureOf(clusterSecret: Buffer, body: string): string {
-  let key = signingKeys.get(clusterSecret)
-  if (key === undefined) {
-    key = Buffer.from(hkdfSync('sha256', clusterSecret, '', 'synod/token/1', 32))
-    signingKeys.set(clusterSecret, key)
+function derivedFrom(clusterSecret: Buffer) {
+  let found = derived.get(clusterSecret)
+  if (found === undefined) {
+    const derive = (info: string, length: number) =>
+      Buffer.from(hkdfSync('sha256', clusterSecret, '', info, length))
+    found = {
+      key: derive('synod/token/1', 32),
+      signer: derive('synod/token-signer/1', 12).toString('base64url'),
+    }
+    derived.set(clusterSecret, found)
   }
-  return createHmac('sha256', key).update(body).digest('base64url')
+  return found
 }

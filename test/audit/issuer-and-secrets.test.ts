@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startBroker, type RunningBroker } from '../../src/broker.ts'
 import { loadConfig } from '../../src/config.ts'
+import { openHttp, openSocket, receives } from '../access/open-connections.ts'
 import { TestIssuer } from '../access/issuers/test-issuer.ts'
 import { bearer } from '../access/secured-cluster.ts'
+import { eventually } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { call, json } from '../system/api.ts'
 import { awaitEvent } from './read-audit.ts'
@@ -55,5 +57,28 @@ test('a broker with an issuer, but no key', async (t) => {
   await t.test('a changed cluster secret reaches the topic', async () => {
     appendFileSync(clusterSecretFile, `\n${randomBytes(32).toString('hex')}`)
     await awaitEvent(url, admin, { event: 'cluster-secrets-changed', outcome: 'done' })
+  })
+
+  await t.test('a removed cluster secret ends the connections and tickets of its tokens', async (each) => {
+    const post = async (path: string, credential: string, body = {}) =>
+      (await call(url, path, json('POST', body, bearer(credential)))).body
+    const key = String((await post('/v1/keys', admin, { name: 'app', grants: ['admin'] }))['key'])
+    const token = String((await post('/v1/tokens', key))['token'])
+    const ticket = String((await post('/v1/tickets', token))['ticket'])
+    const follow = (credential: string) =>
+      openHttp(each, `GET ${url}/v1/topics/a/stream?from=earliest`, bearer(credential))
+    const [ofKey, ofToken] = [follow(key), follow(token)]
+    const session = await openSocket(each, `${url}/v1/ws`, bearer(token))
+    await post('/v1/topics/a/records', key, { before: 1 })
+    await receives(ofToken, 'before')
+
+    writeFileSync(clusterSecretFile, randomBytes(32).toString('hex'))
+    await eventually(async () => assert.equal((await post('/v1/tickets', token))['code'], 'unauthenticated'))
+    await post('/v1/topics/a/records', key, { after: 1 })
+    await receives(ofKey, 'after')
+    await receives(ofToken, 'that signed the token was removed')
+    assert.doesNotMatch(ofToken.text, /"after"/)
+    assert.equal(await session.ended, 4103)
+    assert.equal((await call(url, `/v1/topics/a/events?ticket=${ticket}`)).status, 401)
   })
 })

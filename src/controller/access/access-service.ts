@@ -5,7 +5,7 @@ import type { TokenSpec } from '../../access/derived-claims.ts'
 import type { Issuer, IssuerSpec, KeyStatus } from '../../access/issuers.ts'
 import { CredentialUse } from '../../access/credential-use.ts'
 import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
-import type { Access, Propagated } from '../../access/port.ts'
+import type { Access, ChangeListener, Propagated } from '../../access/port.ts'
 import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { checkSource } from '../../jwt/check-source.ts'
@@ -54,7 +54,7 @@ export class AccessService implements Access {
   readonly #tickets: TicketService
   readonly #applied: Call<number, undefined>
   readonly #lastUsed: Call<string, number>
-  readonly #listeners = new Set<() => Promise<void> | undefined>()
+  readonly #listeners = new Set<ChangeListener>()
   /** The listeners that are still acting on a change. */
   readonly #reacting = new Set<Promise<void>>()
   readonly #catchingUp = new Waiters<0>()
@@ -117,19 +117,19 @@ export class AccessService implements Access {
     this.use.stop()
   }
 
-  /** The keys, the issuers or the members have changed, and with them possibly the rights of callers. */
-  changed(): void {
+  /** The keys, issuers, members or cluster secrets have changed, and with them possibly the rights of callers. */
+  changed({ hasNewSecrets = false } = {}): void {
     this.#jwts.followIssuers()
     this.use.retain((id) => this.key(id) !== undefined)
     for (const listener of this.#listeners) {
-      const reaction = listener()
+      const reaction = listener(hasNewSecrets)
       if (reaction === undefined) continue
       this.#reacting.add(reaction)
       void reaction.then(() => this.#reacting.delete(reaction))
     }
   }
 
-  onChange(listener: () => Promise<void> | undefined): () => void {
+  onChange(listener: ChangeListener): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }

@@ -103,16 +103,16 @@ export class LongRequests {
 
   /** The port does not exist yet when the gateway is created. */
   #subscribe(): void {
-    this.#unsubscribe ??= this.#ports.access.onChange(() => this.#checkAll())
+    this.#unsubscribe ??= this.#ports.access.onChange((hasNewSecrets) => this.#checkAll(hasNewSecrets))
   }
 
-  #checkAll(): Promise<void> | undefined {
+  #checkAll(hasNewSecrets = false): Promise<void> | undefined {
     this.#changeCount++
     for (const group of this.#groups.values()) {
       const before = group.key
       group.key = before === undefined ? undefined : this.#ports.access.key(before.id)
       // A change replaces the key's entry, so thousands of sockets of other keys cost nothing.
-      if (before !== undefined && group.key === before) continue
+      if (before !== undefined && group.key === before && !hasNewSecrets) continue
       for (const [request, entry] of group.entries) this.#due.set(request, entry)
     }
     return this.#checkDue()
