@@ -8,7 +8,7 @@ import { TopicWriter, type AuditDestination } from './topic-writer.ts'
 
 /** How long a stopping broker waits for the audit topic. */
 const FLUSH_MS = 1_500
-/** Callers choose the paths, so their length is bounded. */
+/** Callers choose the paths and fields, and nobody can trim the audit topic, so their length is bounded. */
 const TEXT_LENGTH_MAX = 600
 
 export interface AuditLogOptions {
@@ -110,8 +110,11 @@ export class AuditLog implements Audit {
 }
 
 function withoutSecrets(event: AuditEvent): AuditEvent {
-  const hide = (name: string, value: unknown) => (SECRET_NAMES.includes(name) ? HIDDEN : value)
-  return JSON.parse(redact(JSON.stringify({ ...event, target: shorten(event.target) }, hide))) as AuditEvent
+  const clean = (name: string, value: unknown) => {
+    if (SECRET_NAMES.includes(name)) return HIDDEN
+    return typeof value === 'string' ? shorten(value) : value
+  }
+  return JSON.parse(redact(JSON.stringify(event, clean))) as AuditEvent
 }
 
 function shorten(text: string): string {

@@ -84,6 +84,23 @@ test('the audit log of three brokers', async (t) => {
     )
   })
 
+  await t.test('a worker cannot fill the topic through a field that is ignored', async () => {
+    const { key } = await createKey(['read:auto', 'join:g'])
+    await as(key, 'PUT /v1/topics/auto/groups/g')
+    const { headers } = await as(key, 'PUT /v1/topics/auto/groups/g', { body: { from: 'x'.repeat(60_000) } })
+    const { changes } = await event({ requestId: headers.get('request-id')! })
+    assert.equal(String(changes?.['from']).length, 600)
+  })
+
+  await t.test('records the cluster secret in a session that began as anonymous', async (each) => {
+    await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: ['read:auto'] } })
+    const session = await openSession(each, url)
+    session.send({ type: 'auth', id: '1', token: clusterSecretToken(devSecret(cluster.folder)) })
+    await session.next('authenticated')
+    await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: [] } })
+    await event({ principal: 'cluster-secret', event: 'frame:auth', outcome: 'done' })
+  })
+
   await t.test('records every use of the cluster secret', async () => {
     await as(clusterSecretToken(devSecret(cluster.folder)), 'GET /v1/keys')
     await event({ principal: 'cluster-secret', event: 'listKeys', outcome: 'done' })

@@ -33,6 +33,8 @@ export interface SessionAccessOptions {
   readonly sendError: (error: unknown, about: { readonly id: string }) => void
   /** The session may begin. Called once. */
   readonly onAdmitted: () => void
+  /** A running session has accepted new credentials. */
+  readonly onRenewed: () => void
   /** The session's rights may have changed. */
   readonly onChanged: (principal: Principal) => void
   /** The session must end now. `id` names the frame that caused this. */
@@ -137,7 +139,7 @@ export class SessionAccess {
 
   /** Errors: those of `LongRequests.add`. They leave the session as it was. */
   #become(principal: Principal): void {
-    const { gateway, connection, waiting, send, onChanged, onAdmitted } = this.#options
+    const { gateway, connection, waiting, send, onChanged, onAdmitted, onRenewed } = this.#options
     const unwatch = gateway.longRequests.add(principal, {
       kind: 'stream',
       meter: this.#options.meter,
@@ -151,7 +153,7 @@ export class SessionAccess {
     })
     this.#unwatch?.()
     this.#unwatch = unwatch
-    if (this.#isAdmitted) return
+    if (this.#isAdmitted) return onRenewed()
     this.#isAdmitted = true
     waiting.delete(this)
     connection.unlimitInput()

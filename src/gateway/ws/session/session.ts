@@ -67,6 +67,7 @@ export class Session implements ServedSocket {
         auditSecretUse(this.#context(), 'openSession')
         this.#sendWelcome()
       },
+      onRenewed: () => auditSecretUse(this.#context(), 'frame:auth'),
       onChanged: (current) => this.#subscriptions.authorize(current),
       onLost: (error, code, id) => this.#lockOut(error, { id }, code),
     })
