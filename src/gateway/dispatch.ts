@@ -92,8 +92,14 @@ export class Dispatcher {
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
     this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) => {
-      auditError(context, context.operationId, error)
-      this.#fail(request, response, context, error)
+      try {
+        auditError(context, context.operationId, error)
+        this.#fail(request, response, context, error)
+      } catch (failure) {
+        // Errors quote what strangers send, so a bug in reporting one must not end the process.
+        options.log.error({ error: failure, requestId }, 'An error could not be reported')
+        response.destroy()
+      }
     })
   }
 

@@ -154,7 +154,10 @@ export class Gateway {
       else if (isWebSocketUpgrade(request)) {
         // HTTP errors must no longer be written to this socket.
         this.#connections.markBroken(socket)
-        void this.#subscribe.upgrade(request, socket, head)
+        this.#subscribe.upgrade(request, socket, head).catch((error: unknown) => {
+          options.log.error({ error }, 'An error could not be reported')
+          socket.destroy()
+        })
       } else withdrawUpgrade(server, request, socket, head)
     })
     return server

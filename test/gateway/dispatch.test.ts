@@ -3,7 +3,8 @@ import { request } from 'node:http'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
-import { openGateway, openWithTopic, problem } from './support/open-gateway.ts'
+import { SynodError } from '../../src/errors.ts'
+import { answerTo, openGateway, openWithTopic, problem } from './support/open-gateway.ts'
 import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
 import { RouteTable } from '../../src/gateway/api/route-table.ts'
 import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
@@ -25,6 +26,19 @@ test('an unknown path returns 404, and an unknown method 405 with Allow', async 
   await api.delete('/v1/topics/t/records').expect(problem('method-not-allowed'))
   await api.delete('/v1/topics/t/batches').expect(problem('method-not-allowed'))
   await api.get('/v1/topics/%zz').expect(problem('malformed-request'))
+})
+
+test('an error that cannot be reported ends only its connection', async (t) => {
+  const { api, ports, port, logged } = await openGateway(t)
+  const identify = t.mock.method(ports.access, 'identify', () => {
+    throw new SynodError('not-found', 'JSON has no such numbers.', { facts: { count: 1n } })
+  })
+  const upgrade = `Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${'A'.repeat(22)}==\r\n`
+  for (const more of ['', upgrade])
+    assert.equal(await answerTo(t, port, `GET /v1/ws HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`), '')
+  assert.equal(logged.length, 2)
+  identify.mock.restore()
+  await api.get('/livez').expect(200)
 })
 
 test('a plain GET on a WebSocket endpoint returns a wscat command', async (t) => {

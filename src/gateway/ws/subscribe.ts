@@ -95,7 +95,7 @@ export class UpgradeHandler {
     return this.#sessions.size + this.#handshakes.size
   }
 
-  /** Never rejects. Errors are sent as the handshake's response. */
+  /** Errors are sent as the handshake's response. It rejects only if that fails. */
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', destroySocket)
     const requestId = this.#dependencies.newRequestId()
