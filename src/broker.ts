@@ -9,7 +9,7 @@ import { describeAccessMetrics, describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
 import { connectionsWithin, openFilesMax, tlsConnectionsWithin } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
-import { BrokerSecrets } from './broker/secrets/broker-secrets.ts'
+import { BrokerSecrets, type SecretChange } from './broker/secrets/broker-secrets.ts'
 import { describeSecretMetrics } from './broker/secrets/metrics.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
@@ -166,11 +166,7 @@ class Broker implements RunningBroker {
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
-    secrets.on('change', (change) => {
-      engine.audit.recordLogged(change)
-      if (change.event === 'cluster-secrets-changed')
-        this.#composition.control?.services.access.changed({ hasNewSecrets: true })
-    })
+    secrets.on('change', (change) => this.#secretsChanged(change))
     this.#gateway = this.#buildGateway()
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),
@@ -239,6 +235,12 @@ class Broker implements RunningBroker {
     if (this.#composition.ports.cluster.health().ready)
       this.#logger.info({ clusterId, url: this.publicUrl }, 'The broker is ready.')
     this.#markReady()
+  }
+
+  #secretsChanged(change: SecretChange): void {
+    const { engine, control } = this.#composition
+    engine.audit.recordLogged(change)
+    if (change.event === 'cluster-secrets-changed') control?.services.access.changed({ hasNewSecrets: true })
   }
 
   #buildGateway(): Gateway {

@@ -8,7 +8,7 @@ import { TopicWriter, type AuditDestination } from './topic-writer.ts'
 
 /** How long a stopping broker waits for the audit topic. */
 const FLUSH_MS = 1_500
-/** Callers choose the paths and fields, and nobody can trim the audit topic, so their length is bounded. */
+/** Callers choose the paths and fields, and no client can trim the audit topic, so their length is bounded. */
 const TEXT_LENGTH_MAX = 600
 
 export interface AuditLogOptions {
