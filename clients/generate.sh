@@ -23,6 +23,10 @@ fi
 
 fresh=$(mktemp -d)
 trap 'rm -rf "$fresh"' EXIT
+# The clients add credentials themselves. With `security`, the Python generator would demand them even where they are optional.
+document="$fresh/openapi.yaml"
+awk '/^(      )?security:/ { inside = 1; next } inside && /^ +- / { next } { inside = 0; print }' \
+  "$root/openapi/openapi.yaml" >"$document"
 failed=false
 for language in "$@"; do
   script="$clients/$language/generate.sh"
@@ -37,7 +41,7 @@ for language in "$@"; do
   made="$fresh/$language"
   mkdir -p "$made"
   status=0
-  sh "$script" "$made" "$root/openapi/openapi.yaml" || status=$?
+  sh "$script" "$made" "$document" || status=$?
   if [ "$status" -eq "$missing" ] && ! $is_named; then
     echo "clients/$language is left out."
   elif [ "$status" -ne 0 ]; then

@@ -8,6 +8,10 @@ from .acked_frame import AckedFrame
 from .acked_frame_type import AckedFrameType
 from .assigned_frame import AssignedFrame
 from .assigned_frame_type import AssignedFrameType
+from .auth_frame import AuthFrame
+from .auth_frame_type import AuthFrameType
+from .authenticated_frame import AuthenticatedFrame
+from .authenticated_frame_type import AuthenticatedFrameType
 from .batch import Batch
 from .batch_receipt import BatchReceipt
 from .binary_produce_frame import BinaryProduceFrame
@@ -29,6 +33,7 @@ from .broker_list import BrokerList
 from .broker_membership import BrokerMembership
 from .broker_state import BrokerState
 from .caller import Caller
+from .changed_issuer import ChangedIssuer
 from .changed_key import ChangedKey
 from .cluster import Cluster
 from .created_key import CreatedKey
@@ -39,6 +44,8 @@ from .end_frame_type import EndFrameType
 from .error_code import ErrorCode
 from .error_frame import ErrorFrame
 from .error_frame_type import ErrorFrameType
+from .expiring_frame import ExpiringFrame
+from .expiring_frame_type import ExpiringFrameType
 from .fetch_next_mode import FetchNextMode
 from .fetch_records_mode import FetchRecordsMode
 from .fetched import Fetched
@@ -77,8 +84,18 @@ from .heartbeat_frame_type import HeartbeatFrameType
 from .ingest_records_acks import IngestRecordsAcks
 from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
+from .issuer import Issuer
+from .issuer_key_status import IssuerKeyStatus
+from .issuer_kind import IssuerKind
+from .issuer_list import IssuerList
+from .issuer_rule import IssuerRule
+from .issuer_spec import IssuerSpec
+from .json_web_key_set import JsonWebKeySet
+from .json_web_key_set_keys_item import JsonWebKeySetKeysItem
+from .jwt_algorithm import JwtAlgorithm
 from .key import Key
 from .key_change import KeyChange
+from .key_details import KeyDetails
 from .key_list import KeyList
 from .key_spec import KeySpec
 from .leader_move import LeaderMove
@@ -118,6 +135,7 @@ from .produce_record_acks import ProduceRecordAcks
 from .produce_record_redirect import ProduceRecordRedirect
 from .produced_frame import ProducedFrame
 from .produced_frame_type import ProducedFrameType
+from .protected_resource import ProtectedResource
 from .read_page_consistency import ReadPageConsistency
 from .read_page_redirect import ReadPageRedirect
 from .read_record_consistency import ReadRecordConsistency
@@ -136,6 +154,7 @@ from .records_frame_type import RecordsFrameType
 from .release_frame import ReleaseFrame
 from .release_frame_type import ReleaseFrameType
 from .released_partition import ReleasedPartition
+from .remaining import Remaining
 from .remove_broker_force import RemoveBrokerForce
 from .replica import Replica
 from .replica_state import ReplicaState
@@ -174,6 +193,8 @@ from .subscribed_frame import SubscribedFrame
 from .subscribed_frame_type import SubscribedFrameType
 from .subscription_state import SubscriptionState
 from .subscription_state_credit_left import SubscriptionStateCreditLeft
+from .ticket import Ticket
+from .ticket_spec import TicketSpec
 from .token import Token
 from .token_spec import TokenSpec
 from .topic import Topic
@@ -211,6 +232,10 @@ __all__ = (
     "AckedFrameType",
     "AssignedFrame",
     "AssignedFrameType",
+    "AuthFrame",
+    "AuthFrameType",
+    "AuthenticatedFrame",
+    "AuthenticatedFrameType",
     "Batch",
     "BatchReceipt",
     "BinaryProduceFrame",
@@ -232,6 +257,7 @@ __all__ = (
     "BrokerMembership",
     "BrokerState",
     "Caller",
+    "ChangedIssuer",
     "ChangedKey",
     "Cluster",
     "CreatedKey",
@@ -242,6 +268,8 @@ __all__ = (
     "ErrorCode",
     "ErrorFrame",
     "ErrorFrameType",
+    "ExpiringFrame",
+    "ExpiringFrameType",
     "FetchNextMode",
     "FetchRecordsMode",
     "Fetched",
@@ -280,8 +308,18 @@ __all__ = (
     "IngestRecordsAcks",
     "IngestRecordsReceipts",
     "IngestRecordsRedirect",
+    "Issuer",
+    "IssuerKeyStatus",
+    "IssuerKind",
+    "IssuerList",
+    "IssuerRule",
+    "IssuerSpec",
+    "JsonWebKeySet",
+    "JsonWebKeySetKeysItem",
+    "JwtAlgorithm",
     "Key",
     "KeyChange",
+    "KeyDetails",
     "KeyList",
     "KeySpec",
     "LeaderMove",
@@ -321,6 +359,7 @@ __all__ = (
     "ProduceRecordRedirect",
     "ProducedFrame",
     "ProducedFrameType",
+    "ProtectedResource",
     "ReadPageConsistency",
     "ReadPageRedirect",
     "ReadRecordConsistency",
@@ -339,6 +378,7 @@ __all__ = (
     "ReleaseFrame",
     "ReleaseFrameType",
     "ReleasedPartition",
+    "Remaining",
     "RemoveBrokerForce",
     "Replica",
     "ReplicaState",
@@ -377,6 +417,8 @@ __all__ = (
     "SubscribedFrameType",
     "SubscriptionState",
     "SubscriptionStateCreditLeft",
+    "Ticket",
+    "TicketSpec",
     "Token",
     "TokenSpec",
     "Topic",

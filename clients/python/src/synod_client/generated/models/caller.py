@@ -11,6 +11,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.limits import Limits
+    from ..models.remaining import Remaining
 
 
 T = TypeVar("T", bound="Caller")
@@ -25,6 +26,7 @@ class Caller:
         limits (Limits): An omitted limit means unlimited.
         name (str): The name of the key, followed by the subject of a token.
         principal (str): Identifies the caller in the audit log. Example: key:KijqdREQEUr1.
+        remaining (Remaining): What is left of each limit, at the responding broker.
         expires_at (datetime.datetime | Unset): When the credentials expire. Example: 2026-01-31 12:00:00+00:00.
     """
 
@@ -33,6 +35,7 @@ class Caller:
     limits: Limits
     name: str
     principal: str
+    remaining: Remaining
     expires_at: datetime.datetime | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -47,6 +50,8 @@ class Caller:
 
         principal = self.principal
 
+        remaining = self.remaining.to_dict()
+
         expires_at: str | Unset = UNSET
         if not isinstance(self.expires_at, Unset):
             expires_at = self.expires_at.isoformat()
@@ -60,6 +65,7 @@ class Caller:
                 "limits": limits,
                 "name": name,
                 "principal": principal,
+                "remaining": remaining,
             }
         )
         if expires_at is not UNSET:
@@ -70,6 +76,7 @@ class Caller:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.limits import Limits
+        from ..models.remaining import Remaining
 
         d = dict(src_dict)
         grants = cast(list[str], d.pop("grants"))
@@ -81,6 +88,8 @@ class Caller:
         name = d.pop("name")
 
         principal = d.pop("principal")
+
+        remaining = Remaining.from_dict(d.pop("remaining"))
 
         _expires_at = d.pop("expiresAt", UNSET)
         expires_at: datetime.datetime | Unset
@@ -95,6 +104,7 @@ class Caller:
             limits=limits,
             name=name,
             principal=principal,
+            remaining=remaining,
             expires_at=expires_at,
         )
 

@@ -15,7 +15,7 @@ class Limits:
     """An omitted limit means unlimited.
 
     Attributes:
-        partitions (int | Unset): Partitions of all topics that the principal has created.
+        partitions (int | Unset): Partitions that the principal has created, in all existing topics.
         produce_bytes_per_second (int | Unset): Produced bytes per second, at each broker.
         read_bytes_per_second (int | Unset): Read bytes per second, at each broker.
         requests_per_second (int | Unset): Requests per second, at each broker.

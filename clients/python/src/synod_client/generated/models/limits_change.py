@@ -15,7 +15,7 @@ class LimitsChange:
     """Omitted limits are unchanged. `null` removes a limit.
 
     Attributes:
-        partitions (int | None | Unset): Partitions of all topics that the principal has created.
+        partitions (int | None | Unset): Partitions that the principal has created, in all existing topics.
         produce_bytes_per_second (int | None | Unset): Produced bytes per second, at each broker.
         read_bytes_per_second (int | None | Unset): Read bytes per second, at each broker.
         requests_per_second (int | None | Unset): Requests per second, at each broker.

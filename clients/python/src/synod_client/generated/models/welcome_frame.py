@@ -16,7 +16,7 @@ T = TypeVar("T", bound="WelcomeFrame")
 
 @_attrs_define
 class WelcomeFrame:
-    """The first frame.
+    """The first frame. A session that needs credentials gets it after its `auth`.
 
     Attributes:
         broker (str):

@@ -68,6 +68,11 @@ def _parse_response(
 
         return response_422
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     response_default = Problem.from_dict(response.json())
 
     return response_default
@@ -91,9 +96,9 @@ def sync_detailed(
 ) -> Response[Problem | Token]:
     """Create a short-lived token for a browser or an end user
 
-     Only a key can create tokens. A token never allows more than its key does at the time of use, so
-    revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is
-    cheap. Needs credentials, but no particular grant.
+     A key can create tokens, and a login can create them for ten minutes at most. A token never allows
+    more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are
+    signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 
     Args:
         body (TokenSpec | Unset):
@@ -124,9 +129,9 @@ def sync(
 ) -> Problem | Token | None:
     """Create a short-lived token for a browser or an end user
 
-     Only a key can create tokens. A token never allows more than its key does at the time of use, so
-    revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is
-    cheap. Needs credentials, but no particular grant.
+     A key can create tokens, and a login can create them for ten minutes at most. A token never allows
+    more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are
+    signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 
     Args:
         body (TokenSpec | Unset):
@@ -152,9 +157,9 @@ async def asyncio_detailed(
 ) -> Response[Problem | Token]:
     """Create a short-lived token for a browser or an end user
 
-     Only a key can create tokens. A token never allows more than its key does at the time of use, so
-    revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is
-    cheap. Needs credentials, but no particular grant.
+     A key can create tokens, and a login can create them for ten minutes at most. A token never allows
+    more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are
+    signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 
     Args:
         body (TokenSpec | Unset):
@@ -183,9 +188,9 @@ async def asyncio(
 ) -> Problem | Token | None:
     """Create a short-lived token for a browser or an end user
 
-     Only a key can create tokens. A token never allows more than its key does at the time of use, so
-    revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is
-    cheap. Needs credentials, but no particular grant.
+     A key can create tokens, and a login can create them for ten minutes at most. A token never allows
+    more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are
+    signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
 
     Args:
         body (TokenSpec | Unset):

@@ -5,7 +5,7 @@ from urllib.parse import quote
 import httpx
 
 from ...client import AuthenticatedClient, Client
-from ...models.key import Key
+from ...models.key_details import KeyDetails
 from ...models.problem import Problem
 from ...types import Response
 
@@ -26,9 +26,9 @@ def _get_kwargs(
 
 def _parse_response(
     *, client: AuthenticatedClient | Client, response: httpx.Response
-) -> Key | Problem:
+) -> KeyDetails | Problem:
     if response.status_code == 200:
-        response_200 = Key.from_dict(response.json())
+        response_200 = KeyDetails.from_dict(response.json())
 
         return response_200
 
@@ -52,6 +52,11 @@ def _parse_response(
 
         return response_404
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     response_default = Problem.from_dict(response.json())
 
     return response_default
@@ -59,7 +64,7 @@ def _parse_response(
 
 def _build_response(
     *, client: AuthenticatedClient | Client, response: httpx.Response
-) -> Response[Key | Problem]:
+) -> Response[KeyDetails | Problem]:
     return Response(
         status_code=HTTPStatus(response.status_code),
         content=response.content,
@@ -72,10 +77,11 @@ def sync_detailed(
     key: str,
     *,
     client: AuthenticatedClient | Client,
-) -> Response[Key | Problem]:
+) -> Response[KeyDetails | Problem]:
     """Show a key, without its secret
 
-     Returns the view of the responding broker. Needs `admin`.
+     `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs
+    `admin`.
 
     Args:
         key (str): The 12 characters after `synod_key_`, or `anonymous` for callers without
@@ -86,7 +92,7 @@ def sync_detailed(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Response[Key | Problem]
+        Response[KeyDetails | Problem]
     """
 
     kwargs = _get_kwargs(
@@ -104,10 +110,11 @@ def sync(
     key: str,
     *,
     client: AuthenticatedClient | Client,
-) -> Key | Problem | None:
+) -> KeyDetails | Problem | None:
     """Show a key, without its secret
 
-     Returns the view of the responding broker. Needs `admin`.
+     `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs
+    `admin`.
 
     Args:
         key (str): The 12 characters after `synod_key_`, or `anonymous` for callers without
@@ -118,7 +125,7 @@ def sync(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Key | Problem
+        KeyDetails | Problem
     """
 
     return sync_detailed(
@@ -131,10 +138,11 @@ async def asyncio_detailed(
     key: str,
     *,
     client: AuthenticatedClient | Client,
-) -> Response[Key | Problem]:
+) -> Response[KeyDetails | Problem]:
     """Show a key, without its secret
 
-     Returns the view of the responding broker. Needs `admin`.
+     `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs
+    `admin`.
 
     Args:
         key (str): The 12 characters after `synod_key_`, or `anonymous` for callers without
@@ -145,7 +153,7 @@ async def asyncio_detailed(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Response[Key | Problem]
+        Response[KeyDetails | Problem]
     """
 
     kwargs = _get_kwargs(
@@ -161,10 +169,11 @@ async def asyncio(
     key: str,
     *,
     client: AuthenticatedClient | Client,
-) -> Key | Problem | None:
+) -> KeyDetails | Problem | None:
     """Show a key, without its secret
 
-     Returns the view of the responding broker. Needs `admin`.
+     `lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs
+    `admin`.
 
     Args:
         key (str): The 12 characters after `synod_key_`, or `anonymous` for callers without
@@ -175,7 +184,7 @@ async def asyncio(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Key | Problem
+        KeyDetails | Problem
     """
 
     return (

@@ -42,6 +42,11 @@ def _parse_response(
 
         return response_403
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     if response.status_code == 503:
         response_503 = Problem.from_dict(response.json())
 
@@ -67,7 +72,7 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Caller | Problem]:
-    """Show the caller and its grants
+    """Show the caller, its grants and its limits
 
      A request without credentials shows what anonymous callers may do.
 
@@ -92,7 +97,7 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Caller | Problem | None:
-    """Show the caller and its grants
+    """Show the caller, its grants and its limits
 
      A request without credentials shows what anonymous callers may do.
 
@@ -113,7 +118,7 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Caller | Problem]:
-    """Show the caller and its grants
+    """Show the caller, its grants and its limits
 
      A request without credentials shows what anonymous callers may do.
 
@@ -136,7 +141,7 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Caller | Problem | None:
-    """Show the caller and its grants
+    """Show the caller, its grants and its limits
 
      A request without credentials shows what anonymous callers may do.
 

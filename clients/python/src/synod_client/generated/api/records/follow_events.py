@@ -18,6 +18,7 @@ def _get_kwargs(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
     last_event_id_header: str | Unset = UNSET,
@@ -46,6 +47,8 @@ def _get_kwargs(
         json_redirect = redirect.value
 
     params["redirect"] = json_redirect
+
+    params["ticket"] = ticket
 
     params["lastEventId"] = last_event_id_query
 
@@ -104,6 +107,11 @@ def _parse_response(
 
         return response_416
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     if response.status_code == 503:
         response_503 = Problem.from_dict(response.json())
 
@@ -138,6 +146,7 @@ def sync_detailed(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
     last_event_id_header: str | Unset = UNSET,
@@ -167,6 +176,8 @@ def sync_detailed(
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
             partitions of the request. Default: FollowEventsRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
             takes precedence.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
@@ -188,6 +199,7 @@ def sync_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         last_event_id_query=last_event_id_query,
         read_after=read_after,
         last_event_id_header=last_event_id_header,
@@ -208,6 +220,7 @@ def sync(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
     last_event_id_header: str | Unset = UNSET,
@@ -237,6 +250,8 @@ def sync(
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
             partitions of the request. Default: FollowEventsRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
             takes precedence.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
@@ -259,6 +274,7 @@ def sync(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         last_event_id_query=last_event_id_query,
         read_after=read_after,
         last_event_id_header=last_event_id_header,
@@ -273,6 +289,7 @@ async def asyncio_detailed(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
     last_event_id_header: str | Unset = UNSET,
@@ -302,6 +319,8 @@ async def asyncio_detailed(
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
             partitions of the request. Default: FollowEventsRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
             takes precedence.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
@@ -323,6 +342,7 @@ async def asyncio_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         last_event_id_query=last_event_id_query,
         read_after=read_after,
         last_event_id_header=last_event_id_header,
@@ -341,6 +361,7 @@ async def asyncio(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
     last_event_id_header: str | Unset = UNSET,
@@ -370,6 +391,8 @@ async def asyncio(
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
             partitions of the request. Default: FollowEventsRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
             takes precedence.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
@@ -393,6 +416,7 @@ async def asyncio(
             partition=partition,
             consistency=consistency,
             redirect=redirect,
+            ticket=ticket,
             last_event_id_query=last_event_id_query,
             read_after=read_after,
             last_event_id_header=last_event_id_header,

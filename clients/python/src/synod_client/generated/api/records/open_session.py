@@ -5,14 +5,24 @@ import httpx
 
 from ...client import AuthenticatedClient, Client
 from ...models.problem import Problem
-from ...types import Response
+from ...types import UNSET, Response, Unset
 
 
-def _get_kwargs() -> dict[str, Any]:
+def _get_kwargs(
+    *,
+    ticket: str | Unset = UNSET,
+) -> dict[str, Any]:
+
+    params: dict[str, Any] = {}
+
+    params["ticket"] = ticket
+
+    params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
     _kwargs: dict[str, Any] = {
         "method": "get",
         "url": "/v1/ws",
+        "params": params,
     }
 
     return _kwargs
@@ -45,6 +55,11 @@ def _parse_response(
 
         return response_426
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     if response.status_code == 503:
         response_503 = Problem.from_dict(response.json())
 
@@ -69,11 +84,17 @@ def _build_response(
 def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
+    ticket: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
      A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
-    `synod.v1.json` (the default) or `synod.v1.bin`.
+    `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send
+    them in an `auth` frame.
+
+    Args:
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -83,7 +104,9 @@ def sync_detailed(
         Response[Any | Problem]
     """
 
-    kwargs = _get_kwargs()
+    kwargs = _get_kwargs(
+        ticket=ticket,
+    )
 
     response = client.get_httpx_client().request(
         **kwargs,
@@ -95,11 +118,17 @@ def sync_detailed(
 def sync(
     *,
     client: AuthenticatedClient | Client,
+    ticket: str | Unset = UNSET,
 ) -> Any | Problem | None:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
      A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
-    `synod.v1.json` (the default) or `synod.v1.bin`.
+    `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send
+    them in an `auth` frame.
+
+    Args:
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -111,17 +140,24 @@ def sync(
 
     return sync_detailed(
         client=client,
+        ticket=ticket,
     ).parsed
 
 
 async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
+    ticket: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
      A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
-    `synod.v1.json` (the default) or `synod.v1.bin`.
+    `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send
+    them in an `auth` frame.
+
+    Args:
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -131,7 +167,9 @@ async def asyncio_detailed(
         Response[Any | Problem]
     """
 
-    kwargs = _get_kwargs()
+    kwargs = _get_kwargs(
+        ticket=ticket,
+    )
 
     response = await client.get_async_httpx_client().request(**kwargs)
 
@@ -141,11 +179,17 @@ async def asyncio_detailed(
 async def asyncio(
     *,
     client: AuthenticatedClient | Client,
+    ticket: str | Unset = UNSET,
 ) -> Any | Problem | None:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
      A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
-    `synod.v1.json` (the default) or `synod.v1.bin`.
+    `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send
+    them in an `auth` frame.
+
+    Args:
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -158,5 +202,6 @@ async def asyncio(
     return (
         await asyncio_detailed(
             client=client,
+            ticket=ticket,
         )
     ).parsed

@@ -20,6 +20,7 @@ def _get_kwargs(
     partition: int | Unset = UNSET,
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
@@ -49,6 +50,8 @@ def _get_kwargs(
         json_redirect = redirect.value
 
     params["redirect"] = json_redirect
+
+    params["ticket"] = ticket
 
     params["batch"] = batch
 
@@ -135,6 +138,11 @@ def _parse_response(
 
         return response_426
 
+    if response.status_code == 429:
+        response_429 = Problem.from_dict(response.json())
+
+        return response_429
+
     if response.status_code == 503:
         response_503 = Problem.from_dict(response.json())
 
@@ -169,6 +177,7 @@ def sync_detailed(
     partition: int | Unset = UNSET,
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
@@ -198,6 +207,8 @@ def sync_detailed(
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
             all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         batch (int | Unset): Send arrays of up to this many records per frame.
         max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
@@ -225,6 +236,7 @@ def sync_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         batch=batch,
         max_bytes=max_bytes,
         values=values,
@@ -249,6 +261,7 @@ def sync(
     partition: int | Unset = UNSET,
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
@@ -278,6 +291,8 @@ def sync(
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
             all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         batch (int | Unset): Send arrays of up to this many records per frame.
         max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
@@ -306,6 +321,7 @@ def sync(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         batch=batch,
         max_bytes=max_bytes,
         values=values,
@@ -324,6 +340,7 @@ async def asyncio_detailed(
     partition: int | Unset = UNSET,
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
@@ -353,6 +370,8 @@ async def asyncio_detailed(
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
             all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         batch (int | Unset): Send arrays of up to this many records per frame.
         max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
@@ -380,6 +399,7 @@ async def asyncio_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        ticket=ticket,
         batch=batch,
         max_bytes=max_bytes,
         values=values,
@@ -402,6 +422,7 @@ async def asyncio(
     partition: int | Unset = UNSET,
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
+    ticket: str | Unset = UNSET,
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
@@ -431,6 +452,8 @@ async def asyncio(
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
             all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        ticket (str | Unset): From POST /v1/tickets, for clients that cannot send `Authorization`.
+            Such a request is never redirected.
         batch (int | Unset): Send arrays of up to this many records per frame.
         max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
@@ -460,6 +483,7 @@ async def asyncio(
             partition=partition,
             consistency=consistency,
             redirect=redirect,
+            ticket=ticket,
             batch=batch,
             max_bytes=max_bytes,
             values=values,

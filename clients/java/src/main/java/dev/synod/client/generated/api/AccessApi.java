@@ -28,13 +28,20 @@ import java.io.IOException;
 
 
 import dev.synod.client.generated.model.Caller;
+import dev.synod.client.generated.model.ChangedIssuer;
 import dev.synod.client.generated.model.ChangedKey;
 import dev.synod.client.generated.model.CreatedKey;
-import dev.synod.client.generated.model.Key;
+import dev.synod.client.generated.model.Issuer;
+import dev.synod.client.generated.model.IssuerList;
+import dev.synod.client.generated.model.IssuerSpec;
 import dev.synod.client.generated.model.KeyChange;
+import dev.synod.client.generated.model.KeyDetails;
 import dev.synod.client.generated.model.KeyList;
 import dev.synod.client.generated.model.KeySpec;
 import dev.synod.client.generated.model.Problem;
+import dev.synod.client.generated.model.ProtectedResource;
+import dev.synod.client.generated.model.Ticket;
+import dev.synod.client.generated.model.TicketSpec;
 import dev.synod.client.generated.model.Token;
 import dev.synod.client.generated.model.TokenSpec;
 
@@ -103,9 +110,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call alterKeyCall(@javax.annotation.Nonnull String key, @javax.annotation.Nonnull KeyChange keyChange, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
@@ -156,7 +164,7 @@ public class AccessApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "PATCH", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -198,9 +206,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ChangedKey alterKey(@javax.annotation.Nonnull String key, @javax.annotation.Nonnull KeyChange keyChange, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -230,9 +239,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<ChangedKey> alterKeyWithHttpInfo(@javax.annotation.Nonnull String key, @javax.annotation.Nonnull KeyChange keyChange, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -264,9 +274,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call alterKeyAsync(@javax.annotation.Nonnull String key, @javax.annotation.Nonnull KeyChange keyChange, @javax.annotation.Nullable String ifMatch, final ApiCallback<ChangedKey> _callback) throws ApiException {
@@ -294,9 +305,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createKeyCall(@javax.annotation.Nonnull KeySpec keySpec, final ApiCallback _callback) throws ApiException {
@@ -341,7 +353,7 @@ public class AccessApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -374,9 +386,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public CreatedKey createKey(@javax.annotation.Nonnull KeySpec keySpec) throws ApiException {
@@ -402,9 +415,10 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<CreatedKey> createKeyWithHttpInfo(@javax.annotation.Nonnull KeySpec keySpec) throws ApiException {
@@ -432,15 +446,167 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createKeyAsync(@javax.annotation.Nonnull KeySpec keySpec, final ApiCallback<CreatedKey> _callback) throws ApiException {
 
         okhttp3.Call localVarCall = createKeyValidateBeforeCall(keySpec, _callback);
         Type localVarReturnType = new TypeToken<CreatedKey>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for createTicket
+     * @param ticketSpec  (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 201 </td><td> The ticket. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call createTicketCall(@javax.annotation.Nullable TicketSpec ticketSpec, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = ticketSpec;
+
+        // create path and map variables
+        String localVarPath = "/v1/tickets";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+            "application/json"
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call createTicketValidateBeforeCall(@javax.annotation.Nullable TicketSpec ticketSpec, final ApiCallback _callback) throws ApiException {
+        return createTicketCall(ticketSpec, _callback);
+
+    }
+
+    /**
+     * Create a ticket for an EventSource or a WebSocket, which cannot send headers
+     * A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+     * @param ticketSpec  (optional)
+     * @return Ticket
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 201 </td><td> The ticket. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public Ticket createTicket(@javax.annotation.Nullable TicketSpec ticketSpec) throws ApiException {
+        ApiResponse<Ticket> localVarResp = createTicketWithHttpInfo(ticketSpec);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Create a ticket for an EventSource or a WebSocket, which cannot send headers
+     * A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+     * @param ticketSpec  (optional)
+     * @return ApiResponse&lt;Ticket&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 201 </td><td> The ticket. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Ticket> createTicketWithHttpInfo(@javax.annotation.Nullable TicketSpec ticketSpec) throws ApiException {
+        okhttp3.Call localVarCall = createTicketValidateBeforeCall(ticketSpec, null);
+        Type localVarReturnType = new TypeToken<Ticket>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Create a ticket for an EventSource or a WebSocket, which cannot send headers (asynchronously)
+     * A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+     * @param ticketSpec  (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 201 </td><td> The ticket. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call createTicketAsync(@javax.annotation.Nullable TicketSpec ticketSpec, final ApiCallback<Ticket> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = createTicketValidateBeforeCall(ticketSpec, _callback);
+        Type localVarReturnType = new TypeToken<Ticket>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -461,7 +627,8 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createTokenCall(@javax.annotation.Nullable TokenSpec tokenSpec, final ApiCallback _callback) throws ApiException {
@@ -506,7 +673,7 @@ public class AccessApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -518,7 +685,7 @@ public class AccessApi {
 
     /**
      * Create a short-lived token for a browser or an end user
-     * Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+     * A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
      * @param tokenSpec  (optional)
      * @return Token
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -533,7 +700,8 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Token createToken(@javax.annotation.Nullable TokenSpec tokenSpec) throws ApiException {
@@ -543,7 +711,7 @@ public class AccessApi {
 
     /**
      * Create a short-lived token for a browser or an end user
-     * Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+     * A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
      * @param tokenSpec  (optional)
      * @return ApiResponse&lt;Token&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -558,7 +726,8 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Token> createTokenWithHttpInfo(@javax.annotation.Nullable TokenSpec tokenSpec) throws ApiException {
@@ -569,7 +738,7 @@ public class AccessApi {
 
     /**
      * Create a short-lived token for a browser or an end user (asynchronously)
-     * Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+     * A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
      * @param tokenSpec  (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -585,13 +754,343 @@ public class AccessApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createTokenAsync(@javax.annotation.Nullable TokenSpec tokenSpec, final ApiCallback<Token> _callback) throws ApiException {
 
         okhttp3.Call localVarCall = createTokenValidateBeforeCall(tokenSpec, _callback);
         Type localVarReturnType = new TypeToken<Token>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for deleteIssuer
+     * @param issuer Your name for the issuer. (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call deleteIssuerCall(@javax.annotation.Nonnull String issuer, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/issuers/{issuer}"
+            .replace("{" + "issuer" + "}", localVarApiClient.escapeString(issuer.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        if (ifMatch != null) {
+            localVarHeaderParams.put("if-match", localVarApiClient.parameterToString(ifMatch));
+        }
+
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call deleteIssuerValidateBeforeCall(@javax.annotation.Nonnull String issuer, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'issuer' is set
+        if (issuer == null) {
+            throw new ApiException("Missing the required parameter 'issuer' when calling deleteIssuer(Async)");
+        }
+
+        return deleteIssuerCall(issuer, ifMatch, _callback);
+
+    }
+
+    /**
+     * Stop accepting the credentials of an issuer
+     * Responds when all live brokers reject its callers, also on open connections. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @return ChangedIssuer
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ChangedIssuer deleteIssuer(@javax.annotation.Nonnull String issuer, @javax.annotation.Nullable String ifMatch) throws ApiException {
+        ApiResponse<ChangedIssuer> localVarResp = deleteIssuerWithHttpInfo(issuer, ifMatch);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Stop accepting the credentials of an issuer
+     * Responds when all live brokers reject its callers, also on open connections. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @return ApiResponse&lt;ChangedIssuer&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<ChangedIssuer> deleteIssuerWithHttpInfo(@javax.annotation.Nonnull String issuer, @javax.annotation.Nullable String ifMatch) throws ApiException {
+        okhttp3.Call localVarCall = deleteIssuerValidateBeforeCall(issuer, ifMatch, null);
+        Type localVarReturnType = new TypeToken<ChangedIssuer>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Stop accepting the credentials of an issuer (asynchronously)
+     * Responds when all live brokers reject its callers, also on open connections. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Deleted. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call deleteIssuerAsync(@javax.annotation.Nonnull String issuer, @javax.annotation.Nullable String ifMatch, final ApiCallback<ChangedIssuer> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = deleteIssuerValidateBeforeCall(issuer, ifMatch, _callback);
+        Type localVarReturnType = new TypeToken<ChangedIssuer>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for getIssuer
+     * @param issuer Your name for the issuer. (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getIssuerCall(@javax.annotation.Nonnull String issuer, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/issuers/{issuer}"
+            .replace("{" + "issuer" + "}", localVarApiClient.escapeString(issuer.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call getIssuerValidateBeforeCall(@javax.annotation.Nonnull String issuer, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'issuer' is set
+        if (issuer == null) {
+            throw new ApiException("Missing the required parameter 'issuer' when calling getIssuer(Async)");
+        }
+
+        return getIssuerCall(issuer, _callback);
+
+    }
+
+    /**
+     * Show an issuer and the state of its keys
+     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @return Issuer
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public Issuer getIssuer(@javax.annotation.Nonnull String issuer) throws ApiException {
+        ApiResponse<Issuer> localVarResp = getIssuerWithHttpInfo(issuer);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Show an issuer and the state of its keys
+     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @return ApiResponse&lt;Issuer&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Issuer> getIssuerWithHttpInfo(@javax.annotation.Nonnull String issuer) throws ApiException {
+        okhttp3.Call localVarCall = getIssuerValidateBeforeCall(issuer, null);
+        Type localVarReturnType = new TypeToken<Issuer>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Show an issuer and the state of its keys (asynchronously)
+     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getIssuerAsync(@javax.annotation.Nonnull String issuer, final ApiCallback<Issuer> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = getIssuerValidateBeforeCall(issuer, _callback);
+        Type localVarReturnType = new TypeToken<Issuer>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -610,7 +1109,8 @@ public class AccessApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call getKeyCall(@javax.annotation.Nonnull String key, final ApiCallback _callback) throws ApiException {
@@ -655,7 +1155,7 @@ public class AccessApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -672,9 +1172,9 @@ public class AccessApi {
 
     /**
      * Show a key, without its secret
-     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * &#x60;lastUsedAt&#x60; covers all brokers that respond. The rest is the view of the responding broker. Needs &#x60;admin&#x60;.
      * @param key The 12 characters after &#x60;synod_key_&#x60;, or &#x60;anonymous&#x60; for callers without credentials. (required)
-     * @return Key
+     * @return KeyDetails
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
@@ -685,19 +1185,20 @@ public class AccessApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Key getKey(@javax.annotation.Nonnull String key) throws ApiException {
-        ApiResponse<Key> localVarResp = getKeyWithHttpInfo(key);
+    public KeyDetails getKey(@javax.annotation.Nonnull String key) throws ApiException {
+        ApiResponse<KeyDetails> localVarResp = getKeyWithHttpInfo(key);
         return localVarResp.getData();
     }
 
     /**
      * Show a key, without its secret
-     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * &#x60;lastUsedAt&#x60; covers all brokers that respond. The rest is the view of the responding broker. Needs &#x60;admin&#x60;.
      * @param key The 12 characters after &#x60;synod_key_&#x60;, or &#x60;anonymous&#x60; for callers without credentials. (required)
-     * @return ApiResponse&lt;Key&gt;
+     * @return ApiResponse&lt;KeyDetails&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
@@ -708,18 +1209,19 @@ public class AccessApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Key> getKeyWithHttpInfo(@javax.annotation.Nonnull String key) throws ApiException {
+    public ApiResponse<KeyDetails> getKeyWithHttpInfo(@javax.annotation.Nonnull String key) throws ApiException {
         okhttp3.Call localVarCall = getKeyValidateBeforeCall(key, null);
-        Type localVarReturnType = new TypeToken<Key>(){}.getType();
+        Type localVarReturnType = new TypeToken<KeyDetails>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
      * Show a key, without its secret (asynchronously)
-     * Returns the view of the responding broker. Needs &#x60;admin&#x60;.
+     * &#x60;lastUsedAt&#x60; covers all brokers that respond. The rest is the view of the responding broker. Needs &#x60;admin&#x60;.
      * @param key The 12 characters after &#x60;synod_key_&#x60;, or &#x60;anonymous&#x60; for callers without credentials. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -733,13 +1235,286 @@ public class AccessApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call getKeyAsync(@javax.annotation.Nonnull String key, final ApiCallback<Key> _callback) throws ApiException {
+    public okhttp3.Call getKeyAsync(@javax.annotation.Nonnull String key, final ApiCallback<KeyDetails> _callback) throws ApiException {
 
         okhttp3.Call localVarCall = getKeyValidateBeforeCall(key, _callback);
-        Type localVarReturnType = new TypeToken<Key>(){}.getType();
+        Type localVarReturnType = new TypeToken<KeyDetails>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for getProtectedResource
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The metadata. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getProtectedResourceCall(final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/.well-known/oauth-protected-resource";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call getProtectedResourceValidateBeforeCall(final ApiCallback _callback) throws ApiException {
+        return getProtectedResourceCall(_callback);
+
+    }
+
+    /**
+     * Show where OAuth clients can get a token
+     * Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
+     * @return ProtectedResource
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The metadata. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ProtectedResource getProtectedResource() throws ApiException {
+        ApiResponse<ProtectedResource> localVarResp = getProtectedResourceWithHttpInfo();
+        return localVarResp.getData();
+    }
+
+    /**
+     * Show where OAuth clients can get a token
+     * Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
+     * @return ApiResponse&lt;ProtectedResource&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The metadata. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<ProtectedResource> getProtectedResourceWithHttpInfo() throws ApiException {
+        okhttp3.Call localVarCall = getProtectedResourceValidateBeforeCall(null);
+        Type localVarReturnType = new TypeToken<ProtectedResource>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Show where OAuth clients can get a token (asynchronously)
+     * Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The metadata. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getProtectedResourceAsync(final ApiCallback<ProtectedResource> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = getProtectedResourceValidateBeforeCall(_callback);
+        Type localVarReturnType = new TypeToken<ProtectedResource>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for listIssuers
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listIssuersCall(final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/issuers";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call listIssuersValidateBeforeCall(final ApiCallback _callback) throws ApiException {
+        return listIssuersCall(_callback);
+
+    }
+
+    /**
+     * List the issuers
+     * Sorted by name. A cluster has at most 20, so the list has no pages. Needs &#x60;admin&#x60;.
+     * @return IssuerList
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public IssuerList listIssuers() throws ApiException {
+        ApiResponse<IssuerList> localVarResp = listIssuersWithHttpInfo();
+        return localVarResp.getData();
+    }
+
+    /**
+     * List the issuers
+     * Sorted by name. A cluster has at most 20, so the list has no pages. Needs &#x60;admin&#x60;.
+     * @return ApiResponse&lt;IssuerList&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<IssuerList> listIssuersWithHttpInfo() throws ApiException {
+        okhttp3.Call localVarCall = listIssuersValidateBeforeCall(null);
+        Type localVarReturnType = new TypeToken<IssuerList>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * List the issuers (asynchronously)
+     * Sorted by name. A cluster has at most 20, so the list has no pages. Needs &#x60;admin&#x60;.
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The issuers. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listIssuersAsync(final ApiCallback<IssuerList> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = listIssuersValidateBeforeCall(_callback);
+        Type localVarReturnType = new TypeToken<IssuerList>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -758,7 +1533,8 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listKeysCall(@javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
@@ -810,7 +1586,7 @@ public class AccessApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -835,7 +1611,8 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public KeyList listKeys(@javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -858,7 +1635,8 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<KeyList> listKeysWithHttpInfo(@javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -883,13 +1661,479 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listKeysAsync(@javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<KeyList> _callback) throws ApiException {
 
         okhttp3.Call localVarCall = listKeysValidateBeforeCall(limit, pageToken, _callback);
         Type localVarReturnType = new TypeToken<KeyList>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for login
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call loginCall(final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/login";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call loginValidateBeforeCall(final ApiCallback _callback) throws ApiException {
+        return loginCall(_callback);
+
+    }
+
+    /**
+     * Log a browser in, for the broker’s own pages
+     * Exchanges the key, token or JWT in &#x60;Authorization&#x60; for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public void login() throws ApiException {
+        loginWithHttpInfo();
+    }
+
+    /**
+     * Log a browser in, for the broker’s own pages
+     * Exchanges the key, token or JWT in &#x60;Authorization&#x60; for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+     * @return ApiResponse&lt;Void&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Void> loginWithHttpInfo() throws ApiException {
+        okhttp3.Call localVarCall = loginValidateBeforeCall(null);
+        return localVarApiClient.execute(localVarCall);
+    }
+
+    /**
+     * Log a browser in, for the broker’s own pages (asynchronously)
+     * Exchanges the key, token or JWT in &#x60;Authorization&#x60; for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call loginAsync(final ApiCallback<Void> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = loginValidateBeforeCall(_callback);
+        localVarApiClient.executeAsync(localVarCall, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for logout
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call logoutCall(final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/logout";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call logoutValidateBeforeCall(final ApiCallback _callback) throws ApiException {
+        return logoutCall(_callback);
+
+    }
+
+    /**
+     * Remove the login cookie from the browser
+     * Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public void logout() throws ApiException {
+        logoutWithHttpInfo();
+    }
+
+    /**
+     * Remove the login cookie from the browser
+     * Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+     * @return ApiResponse&lt;Void&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Void> logoutWithHttpInfo() throws ApiException {
+        okhttp3.Call localVarCall = logoutValidateBeforeCall(null);
+        return localVarApiClient.execute(localVarCall);
+    }
+
+    /**
+     * Remove the login cookie from the browser (asynchronously)
+     * Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call logoutAsync(final ApiCallback<Void> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = logoutValidateBeforeCall(_callback);
+        localVarApiClient.executeAsync(localVarCall, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for putIssuer
+     * @param issuer Your name for the issuer. (required)
+     * @param issuerSpec  (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call putIssuerCall(@javax.annotation.Nonnull String issuer, @javax.annotation.Nonnull IssuerSpec issuerSpec, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = issuerSpec;
+
+        // create path and map variables
+        String localVarPath = "/v1/issuers/{issuer}"
+            .replace("{" + "issuer" + "}", localVarApiClient.escapeString(issuer.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+            "application/json"
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        if (ifMatch != null) {
+            localVarHeaderParams.put("if-match", localVarApiClient.parameterToString(ifMatch));
+        }
+
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "PUT", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call putIssuerValidateBeforeCall(@javax.annotation.Nonnull String issuer, @javax.annotation.Nonnull IssuerSpec issuerSpec, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'issuer' is set
+        if (issuer == null) {
+            throw new ApiException("Missing the required parameter 'issuer' when calling putIssuer(Async)");
+        }
+
+        // verify the required parameter 'issuerSpec' is set
+        if (issuerSpec == null) {
+            throw new ApiException("Missing the required parameter 'issuerSpec' when calling putIssuer(Async)");
+        }
+
+        return putIssuerCall(issuer, issuerSpec, ifMatch, _callback);
+
+    }
+
+    /**
+     * Accept the JWTs of an issuer, or client certificates
+     * Creates or replaces the issuer. The change also applies to open connections. Once an issuer exists, every request needs credentials. If the source of the keys is new, the broker checks that it can fetch them. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param issuerSpec  (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @return ChangedIssuer
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ChangedIssuer putIssuer(@javax.annotation.Nonnull String issuer, @javax.annotation.Nonnull IssuerSpec issuerSpec, @javax.annotation.Nullable String ifMatch) throws ApiException {
+        ApiResponse<ChangedIssuer> localVarResp = putIssuerWithHttpInfo(issuer, issuerSpec, ifMatch);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Accept the JWTs of an issuer, or client certificates
+     * Creates or replaces the issuer. The change also applies to open connections. Once an issuer exists, every request needs credentials. If the source of the keys is new, the broker checks that it can fetch them. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param issuerSpec  (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @return ApiResponse&lt;ChangedIssuer&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<ChangedIssuer> putIssuerWithHttpInfo(@javax.annotation.Nonnull String issuer, @javax.annotation.Nonnull IssuerSpec issuerSpec, @javax.annotation.Nullable String ifMatch) throws ApiException {
+        okhttp3.Call localVarCall = putIssuerValidateBeforeCall(issuer, issuerSpec, ifMatch, null);
+        Type localVarReturnType = new TypeToken<ChangedIssuer>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Accept the JWTs of an issuer, or client certificates (asynchronously)
+     * Creates or replaces the issuer. The change also applies to open connections. Once an issuer exists, every request needs credentials. If the source of the keys is new, the broker checks that it can fetch them. Needs &#x60;admin&#x60;.
+     * @param issuer Your name for the issuer. (required)
+     * @param issuerSpec  (required)
+     * @param ifMatch Apply the request only if the issuer still has this ETag. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call putIssuerAsync(@javax.annotation.Nonnull String issuer, @javax.annotation.Nonnull IssuerSpec issuerSpec, @javax.annotation.Nullable String ifMatch, final ApiCallback<ChangedIssuer> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = putIssuerValidateBeforeCall(issuer, issuerSpec, ifMatch, _callback);
+        Type localVarReturnType = new TypeToken<ChangedIssuer>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -912,9 +2156,10 @@ public class AccessApi {
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call revokeKeyCall(@javax.annotation.Nonnull String key, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
@@ -964,7 +2209,7 @@ public class AccessApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -998,9 +2243,10 @@ public class AccessApi {
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ChangedKey revokeKey(@javax.annotation.Nonnull String key, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -1027,9 +2273,10 @@ public class AccessApi {
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<ChangedKey> revokeKeyWithHttpInfo(@javax.annotation.Nonnull String key, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -1058,9 +2305,10 @@ public class AccessApi {
         <tr><td> 409 </td><td> &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call revokeKeyAsync(@javax.annotation.Nonnull String key, @javax.annotation.Nullable String ifMatch, final ApiCallback<ChangedKey> _callback) throws ApiException {
@@ -1083,8 +2331,9 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call whoAmICall(final ApiCallback _callback) throws ApiException {
@@ -1128,7 +2377,7 @@ public class AccessApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1139,7 +2388,7 @@ public class AccessApi {
     }
 
     /**
-     * Show the caller and its grants
+     * Show the caller, its grants and its limits
      * A request without credentials shows what anonymous callers may do.
      * @return Caller
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -1151,8 +2400,9 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Caller whoAmI() throws ApiException {
@@ -1161,7 +2411,7 @@ public class AccessApi {
     }
 
     /**
-     * Show the caller and its grants
+     * Show the caller, its grants and its limits
      * A request without credentials shows what anonymous callers may do.
      * @return ApiResponse&lt;Caller&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -1173,8 +2423,9 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Caller> whoAmIWithHttpInfo() throws ApiException {
@@ -1184,7 +2435,7 @@ public class AccessApi {
     }
 
     /**
-     * Show the caller and its grants (asynchronously)
+     * Show the caller, its grants and its limits (asynchronously)
      * A request without credentials shows what anonymous callers may do.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -1197,8 +2448,9 @@ public class AccessApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call whoAmIAsync(final ApiCallback<Caller> _callback) throws ApiException {

@@ -108,9 +108,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call alterGroupCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupChange groupChange, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
@@ -162,7 +163,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "PATCH", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -210,9 +211,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupInfo alterGroup(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupChange groupChange, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -243,9 +245,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupInfo> alterGroupWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupChange groupChange, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -278,9 +281,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call alterGroupAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupChange groupChange, @javax.annotation.Nullable String ifMatch, final ApiCallback<GroupInfo> _callback) throws ApiException {
@@ -314,9 +318,10 @@ public class GroupsApi {
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createGroupCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable GroupSpec groupSpec, final ApiCallback _callback) throws ApiException {
@@ -363,7 +368,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "PUT", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -407,9 +412,10 @@ public class GroupsApi {
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupInfo createGroup(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable GroupSpec groupSpec) throws ApiException {
@@ -441,9 +447,10 @@ public class GroupsApi {
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupInfo> createGroupWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable GroupSpec groupSpec) throws ApiException {
@@ -477,9 +484,10 @@ public class GroupsApi {
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call createGroupAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable GroupSpec groupSpec, final ApiCallback<GroupInfo> _callback) throws ApiException {
@@ -508,9 +516,10 @@ public class GroupsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call deleteGroupCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
@@ -560,7 +569,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -598,9 +607,10 @@ public class GroupsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public void deleteGroup(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -626,9 +636,10 @@ public class GroupsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Void> deleteGroupWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -656,9 +667,10 @@ public class GroupsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;etag-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call deleteGroupAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String ifMatch, final ApiCallback<Void> _callback) throws ApiException {
@@ -695,9 +707,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call fetchNextCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
@@ -776,7 +789,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -824,9 +837,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public byte[] fetchNext(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
@@ -862,9 +876,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<byte[]> fetchNextWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
@@ -902,9 +917,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call fetchNextAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<byte[]> _callback) throws ApiException {
@@ -943,9 +959,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call fetchRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
@@ -1032,7 +1049,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1081,9 +1098,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Fetched fetchRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
@@ -1120,9 +1138,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Fetched> fetchRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
@@ -1161,9 +1180,10 @@ public class GroupsApi {
         <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call fetchRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<Fetched> _callback) throws ApiException {
@@ -1190,9 +1210,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call getGroupCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, final ApiCallback _callback) throws ApiException {
@@ -1238,7 +1259,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1275,9 +1296,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupStatus getGroup(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group) throws ApiException {
@@ -1302,9 +1324,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupStatus> getGroupWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group) throws ApiException {
@@ -1331,9 +1354,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call getGroupAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, final ApiCallback<GroupStatus> _callback) throws ApiException {
@@ -1359,9 +1383,10 @@ public class GroupsApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listGroupsCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
@@ -1417,7 +1442,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1443,9 +1468,10 @@ public class GroupsApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupList listGroups(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1469,9 +1495,10 @@ public class GroupsApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupList> listGroupsWithHttpInfo(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1497,9 +1524,10 @@ public class GroupsApi {
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listGroupsAsync(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<GroupList> _callback) throws ApiException {
@@ -1528,9 +1556,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listParkedRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
@@ -1584,7 +1613,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1623,9 +1652,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ParkedRecordList listParkedRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1652,9 +1682,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<ParkedRecordList> listParkedRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1683,9 +1714,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listParkedRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<ParkedRecordList> _callback) throws ApiException {
@@ -1714,9 +1746,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listTopicGroupsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
@@ -1773,7 +1806,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1807,9 +1840,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupList listTopicGroups(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1836,9 +1870,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupList> listTopicGroupsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
@@ -1867,9 +1902,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call listTopicGroupsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<GroupList> _callback) throws ApiException {
@@ -1897,9 +1933,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call removeGroupMemberCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String member, final ApiCallback _callback) throws ApiException {
@@ -1945,7 +1982,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "DELETE", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1987,9 +2024,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public void removeGroupMember(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String member) throws ApiException {
@@ -2014,9 +2052,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Void> removeGroupMemberWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String member) throws ApiException {
@@ -2043,9 +2082,10 @@ public class GroupsApi {
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60;, &#x60;not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call removeGroupMemberAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String member, final ApiCallback<Void> _callback) throws ApiException {
@@ -2077,9 +2117,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call seekGroupCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupSeek groupSeek, @javax.annotation.Nullable String ifMatch, final ApiCallback _callback) throws ApiException {
@@ -2131,7 +2172,7 @@ public class GroupsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2179,9 +2220,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public GroupSeekResult seekGroup(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupSeek groupSeek, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -2212,9 +2254,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<GroupSeekResult> seekGroupWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupSeek groupSeek, @javax.annotation.Nullable String ifMatch) throws ApiException {
@@ -2247,9 +2290,10 @@ public class GroupsApi {
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call seekGroupAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull GroupSeek groupSeek, @javax.annotation.Nullable String ifMatch, final ApiCallback<GroupSeekResult> _callback) throws ApiException {
@@ -2279,9 +2323,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call settleDeliveryCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Settlement settlement, final ApiCallback _callback) throws ApiException {
@@ -2328,7 +2373,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2373,9 +2418,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Settled settleDelivery(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Settlement settlement) throws ApiException {
@@ -2403,9 +2449,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Settled> settleDeliveryWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Settlement settlement) throws ApiException {
@@ -2435,9 +2482,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call settleDeliveryAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Settlement settlement, final ApiCallback<Settled> _callback) throws ApiException {
@@ -2467,9 +2515,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call unparkRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Unpark unpark, final ApiCallback _callback) throws ApiException {
@@ -2516,7 +2565,7 @@ public class GroupsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2561,9 +2610,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Unparked unparkRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Unpark unpark) throws ApiException {
@@ -2591,9 +2641,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Unparked> unparkRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Unpark unpark) throws ApiException {
@@ -2623,9 +2674,10 @@ public class GroupsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call unparkRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull Unpark unpark, final ApiCallback<Unparked> _callback) throws ApiException {

@@ -86,6 +86,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param lastEventId Last-Event-ID for EventSource polyfills. The header takes precedence. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param lastEventId2 The id of the last event received. Overrides &#x60;from&#x60;. (optional)
@@ -104,12 +105,13 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call followEventsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call followEventsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -151,6 +153,10 @@ public class RecordsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("redirect", redirect));
         }
 
+        if (ticket != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("ticket", ticket));
+        }
+
         if (lastEventId != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("lastEventId", lastEventId));
         }
@@ -181,18 +187,18 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call followEventsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call followEventsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling followEvents(Async)");
         }
 
-        return followEventsCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, _callback);
+        return followEventsCall(topic, from, partition, consistency, redirect, ticket, lastEventId, readAfter, lastEventId2, _callback);
 
     }
 
@@ -204,6 +210,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param lastEventId Last-Event-ID for EventSource polyfills. The header takes precedence. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param lastEventId2 The id of the last event received. Overrides &#x60;from&#x60;. (optional)
@@ -221,13 +228,14 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public String followEvents(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
-        ApiResponse<String> localVarResp = followEventsWithHttpInfo(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2);
+    public String followEvents(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
+        ApiResponse<String> localVarResp = followEventsWithHttpInfo(topic, from, partition, consistency, redirect, ticket, lastEventId, readAfter, lastEventId2);
         return localVarResp.getData();
     }
 
@@ -239,6 +247,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param lastEventId Last-Event-ID for EventSource polyfills. The header takes precedence. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param lastEventId2 The id of the last event received. Overrides &#x60;from&#x60;. (optional)
@@ -256,13 +265,14 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<String> followEventsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
-        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, null);
+    public ApiResponse<String> followEventsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
+        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, ticket, lastEventId, readAfter, lastEventId2, null);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -275,6 +285,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param lastEventId Last-Event-ID for EventSource polyfills. The header takes precedence. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param lastEventId2 The id of the last event received. Overrides &#x60;from&#x60;. (optional)
@@ -293,14 +304,15 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call followEventsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback<String> _callback) throws ApiException {
+    public okhttp3.Call followEventsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback<String> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, _callback);
+        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, ticket, lastEventId, readAfter, lastEventId2, _callback);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -330,16 +342,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call ingestRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
@@ -422,7 +435,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -467,16 +480,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public String ingestRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
@@ -509,16 +523,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<String> ingestRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
@@ -553,16 +568,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call ingestRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<String> _callback) throws ApiException {
@@ -574,6 +590,7 @@ public class RecordsApi {
     }
     /**
      * Build call for openSession
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -586,11 +603,12 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call openSessionCall(final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call openSessionCall(@javax.annotation.Nullable String ticket, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -615,6 +633,10 @@ public class RecordsApi {
         Map<String, String> localVarCookieParams = new HashMap<String, String>();
         Map<String, Object> localVarFormParams = new HashMap<String, Object>();
 
+        if (ticket != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("ticket", ticket));
+        }
+
         final String[] localVarAccepts = {
             "application/problem+json"
         };
@@ -630,19 +652,20 @@ public class RecordsApi {
             localVarHeaderParams.put("Content-Type", localVarContentType);
         }
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call openSessionValidateBeforeCall(final ApiCallback _callback) throws ApiException {
-        return openSessionCall(_callback);
+    private okhttp3.Call openSessionValidateBeforeCall(@javax.annotation.Nullable String ticket, final ApiCallback _callback) throws ApiException {
+        return openSessionCall(ticket, _callback);
 
     }
 
     /**
      * Open a WebSocket session: many subscriptions and produces on one socket
-     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;.
+     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;. A session that opens without credentials can send them in an &#x60;auth&#x60; frame.
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @return Problem
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -654,18 +677,20 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Problem openSession() throws ApiException {
-        ApiResponse<Problem> localVarResp = openSessionWithHttpInfo();
+    public Problem openSession(@javax.annotation.Nullable String ticket) throws ApiException {
+        ApiResponse<Problem> localVarResp = openSessionWithHttpInfo(ticket);
         return localVarResp.getData();
     }
 
     /**
      * Open a WebSocket session: many subscriptions and produces on one socket
-     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;.
+     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;. A session that opens without credentials can send them in an &#x60;auth&#x60; frame.
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @return ApiResponse&lt;Problem&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -677,19 +702,21 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Problem> openSessionWithHttpInfo() throws ApiException {
-        okhttp3.Call localVarCall = openSessionValidateBeforeCall(null);
+    public ApiResponse<Problem> openSessionWithHttpInfo(@javax.annotation.Nullable String ticket) throws ApiException {
+        okhttp3.Call localVarCall = openSessionValidateBeforeCall(ticket, null);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
      * Open a WebSocket session: many subscriptions and produces on one socket (asynchronously)
-     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;.
+     * A plain GET returns 426. &#x60;GET /asyncapi.json&#x60; describes the frames. The subprotocol is &#x60;synod.v1.json&#x60; (the default) or &#x60;synod.v1.bin&#x60;. A session that opens without credentials can send them in an &#x60;auth&#x60; frame.
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -702,13 +729,14 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;overloaded&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call openSessionAsync(final ApiCallback<Problem> _callback) throws ApiException {
+    public okhttp3.Call openSessionAsync(@javax.annotation.Nullable String ticket, final ApiCallback<Problem> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = openSessionValidateBeforeCall(_callback);
+        okhttp3.Call localVarCall = openSessionValidateBeforeCall(ticket, _callback);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -739,16 +767,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call produceBatchCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
@@ -832,7 +861,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -878,16 +907,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public BatchReceipt produceBatch(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
@@ -921,16 +951,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<BatchReceipt> produceBatchWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
@@ -966,16 +997,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call produceBatchAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<BatchReceipt> _callback) throws ApiException {
@@ -1016,16 +1048,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call produceRecordCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback _callback) throws ApiException {
@@ -1131,7 +1164,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1182,16 +1215,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Receipt produceRecord(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
@@ -1230,16 +1264,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Receipt> produceRecordWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
@@ -1280,16 +1315,17 @@ public class RecordsApi {
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
-        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;too-many-partitions&#x60;, &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
         <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
         <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call produceRecordAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback<Receipt> _callback) throws ApiException {
@@ -1328,9 +1364,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readPageCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable String from, @javax.annotation.Nullable String until, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch, final ApiCallback _callback) throws ApiException {
@@ -1414,7 +1451,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1463,9 +1500,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public Page readPage(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable String from, @javax.annotation.Nullable String until, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch) throws ApiException {
@@ -1502,9 +1540,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<Page> readPageWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable String from, @javax.annotation.Nullable String until, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch) throws ApiException {
@@ -1543,9 +1582,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readPageAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable String from, @javax.annotation.Nullable String until, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch, final ApiCallback<Page> _callback) throws ApiException {
@@ -1581,9 +1621,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readRecordCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nonnull Long offset, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch, final ApiCallback _callback) throws ApiException {
@@ -1648,7 +1689,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1699,9 +1740,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public byte[] readRecord(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nonnull Long offset, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch) throws ApiException {
@@ -1735,9 +1777,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<byte[]> readRecordWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nonnull Long offset, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch) throws ApiException {
@@ -1773,9 +1816,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readRecordAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nonnull Long offset, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String ifNoneMatch, final ApiCallback<byte[]> _callback) throws ApiException {
@@ -1811,9 +1855,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String cursor, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
@@ -1891,7 +1936,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -1932,9 +1977,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public TopicPage readTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String cursor, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter) throws ApiException {
@@ -1968,9 +2014,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<TopicPage> readTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String cursor, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter) throws ApiException {
@@ -2006,9 +2053,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call readTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String cursor, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String readAfter, final ApiCallback<TopicPage> _callback) throws ApiException {
@@ -2042,9 +2090,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call streamTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String follow, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
@@ -2114,7 +2163,7 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
@@ -2153,9 +2202,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public String streamTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String follow, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter) throws ApiException {
@@ -2187,9 +2237,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public ApiResponse<String> streamTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String follow, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter) throws ApiException {
@@ -2223,9 +2274,10 @@ public class RecordsApi {
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
     public okhttp3.Call streamTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable String follow, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, final ApiCallback<String> _callback) throws ApiException {
@@ -2242,6 +2294,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
@@ -2266,12 +2319,13 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -2311,6 +2365,10 @@ public class RecordsApi {
 
         if (redirect != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("redirect", redirect));
+        }
+
+        if (ticket != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("ticket", ticket));
         }
 
         if (batch != null) {
@@ -2357,18 +2415,18 @@ public class RecordsApi {
         }
 
 
-        String[] localVarAuthNames = new String[] { "bearer" };
+        String[] localVarAuthNames = new String[] {  };
         return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling subscribeTopic(Async)");
         }
 
-        return subscribeTopicCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, _callback);
+        return subscribeTopicCall(topic, from, partition, consistency, redirect, ticket, batch, maxBytes, values, group, mode, member, readAfter, _callback);
 
     }
 
@@ -2380,6 +2438,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
@@ -2403,13 +2462,14 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
-        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter);
+    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
+        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, ticket, batch, maxBytes, values, group, mode, member, readAfter);
         return localVarResp.getData();
     }
 
@@ -2421,6 +2481,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
@@ -2444,13 +2505,14 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, null);
+    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, ticket, batch, maxBytes, values, group, mode, member, readAfter, null);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -2463,6 +2525,7 @@ public class RecordsApi {
      * @param partition Read only this partition. (optional)
      * @param consistency How fresh the read must be. &#x60;local&#x60;: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than &#x60;maxLagMs&#x60;. &#x60;leader&#x60;: the partition leader serves the read. &#x60;linearizable&#x60;: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. (optional, default to local)
      * @param redirect &#x60;true&#x60; returns 307 if one other broker leads all partitions of the request. (optional, default to false)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
@@ -2487,14 +2550,15 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
-        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, _callback);
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, ticket, batch, maxBytes, values, group, mode, member, readAfter, _callback);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;

@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.Limits;
+import dev.synod.client.generated.model.Remaining;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -79,6 +80,11 @@ public class Caller {
   @SerializedName(SERIALIZED_NAME_LIMITS)
   @javax.annotation.Nonnull
   private Limits limits;
+
+  public static final String SERIALIZED_NAME_REMAINING = "remaining";
+  @SerializedName(SERIALIZED_NAME_REMAINING)
+  @javax.annotation.Nonnull
+  private Remaining remaining;
 
   public static final String SERIALIZED_NAME_EXPIRES_AT = "expiresAt";
   @SerializedName(SERIALIZED_NAME_EXPIRES_AT)
@@ -191,6 +197,25 @@ public class Caller {
   }
 
 
+  public Caller remaining(@javax.annotation.Nonnull Remaining remaining) {
+    this.remaining = remaining;
+    return this;
+  }
+
+  /**
+   * Get remaining
+   * @return remaining
+   */
+  @javax.annotation.Nonnull
+  public Remaining getRemaining() {
+    return remaining;
+  }
+
+  public void setRemaining(@javax.annotation.Nonnull Remaining remaining) {
+    this.remaining = remaining;
+  }
+
+
   public Caller expiresAt(@javax.annotation.Nullable OffsetDateTime expiresAt) {
     this.expiresAt = expiresAt;
     return this;
@@ -269,13 +294,14 @@ public class Caller {
         Objects.equals(this.isOpen, caller.isOpen) &&
         Objects.equals(this.grants, caller.grants) &&
         Objects.equals(this.limits, caller.limits) &&
+        Objects.equals(this.remaining, caller.remaining) &&
         Objects.equals(this.expiresAt, caller.expiresAt)&&
         Objects.equals(this.additionalProperties, caller.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(principal, name, isOpen, grants, limits, expiresAt, additionalProperties);
+    return Objects.hash(principal, name, isOpen, grants, limits, remaining, expiresAt, additionalProperties);
   }
 
   @Override
@@ -287,6 +313,7 @@ public class Caller {
     sb.append("    isOpen: ").append(toIndentedString(isOpen)).append("\n");
     sb.append("    grants: ").append(toIndentedString(grants)).append("\n");
     sb.append("    limits: ").append(toIndentedString(limits)).append("\n");
+    sb.append("    remaining: ").append(toIndentedString(remaining)).append("\n");
     sb.append("    expiresAt: ").append(toIndentedString(expiresAt)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -307,10 +334,10 @@ public class Caller {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "expiresAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "remaining", "expiresAt"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "remaining"));
   }
 
   /**
@@ -347,6 +374,8 @@ public class Caller {
       }
       // validate the required field `limits`
       Limits.validateJsonElement(jsonObj.get("limits"));
+      // validate the required field `remaining`
+      Remaining.validateJsonElement(jsonObj.get("remaining"));
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {

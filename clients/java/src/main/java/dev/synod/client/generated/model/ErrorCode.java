@@ -121,6 +121,10 @@ public enum ErrorCode {
   
   OVERLOADED("overloaded"),
   
+  ISSUER_UNAVAILABLE("issuer-unavailable"),
+  
+  RATE_LIMITED("rate-limited"),
+  
   DRAINING("draining"),
   
   INTERNAL("internal"),
@@ -142,6 +146,8 @@ public enum ErrorCode {
   TOO_MANY_GROUPS("too-many-groups"),
   
   TOO_MANY_MEMBERS("too-many-members"),
+  
+  TOO_MANY_PARTITIONS("too-many-partitions"),
   
   INVALID_DELIVERY("invalid-delivery"),
   

@@ -169,7 +169,7 @@ public class Limits {
   }
 
   /**
-   * Partitions of all topics that the principal has created.
+   * Partitions that the principal has created, in all existing topics.
    * minimum: 1
    * maximum: 9007199254740991
    * @return partitions

@@ -48,7 +48,7 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * The first frame.
+ * The first frame. A session that needs credentials gets it after its &#x60;auth&#x60;.
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
 public class WelcomeFrame {

@@ -1,0 +1,172 @@
+from __future__ import annotations
+
+import datetime
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
+
+from attrs import define as _attrs_define
+
+from ..models.issuer_kind import IssuerKind
+from ..models.jwt_algorithm import JwtAlgorithm
+from ..types import UNSET, Unset
+
+if TYPE_CHECKING:
+    from ..models.issuer_rule import IssuerRule
+    from ..models.json_web_key_set import JsonWebKeySet
+
+
+T = TypeVar("T", bound="IssuerSpec")
+
+
+@_attrs_define
+class IssuerSpec:
+    """
+    Attributes:
+        kind (IssuerKind): Whether callers show JWTs or client certificates.
+        rules (list[IssuerRule]): All matching rules add their grants.
+        algorithms (list[JwtAlgorithm] | Unset): The accepted algorithms. Default: all.
+        audience (str | Unset): The `aud` claim must contain this. Required for `jwt`.
+        blocked (list[str] | Unset): Subjects whose credentials are rejected.
+        ca (str | Unset): The certificate of a private CA for fetching the keys, in PEM.
+        issued_after (datetime.datetime | Unset): Credentials that were issued earlier are rejected. Example: 2026-01-31
+            12:00:00+00:00.
+        issuer (str | Unset): The `iss` claim of its JWTs. Required for `jwt`.
+        jwks (JsonWebKeySet | Unset): The public keys. Brokers then fetch nothing.
+        jwks_url (str | Unset): Where to fetch the keys. Default: OpenID discovery at `issuer`.
+    """
+
+    kind: IssuerKind
+    rules: list[IssuerRule]
+    algorithms: list[JwtAlgorithm] | Unset = UNSET
+    audience: str | Unset = UNSET
+    blocked: list[str] | Unset = UNSET
+    ca: str | Unset = UNSET
+    issued_after: datetime.datetime | Unset = UNSET
+    issuer: str | Unset = UNSET
+    jwks: JsonWebKeySet | Unset = UNSET
+    jwks_url: str | Unset = UNSET
+
+    def to_dict(self) -> dict[str, Any]:
+        kind = self.kind.value
+
+        rules = []
+        for rules_item_data in self.rules:
+            rules_item = rules_item_data.to_dict()
+            rules.append(rules_item)
+
+        algorithms: list[str] | Unset = UNSET
+        if not isinstance(self.algorithms, Unset):
+            algorithms = []
+            for algorithms_item_data in self.algorithms:
+                algorithms_item = algorithms_item_data.value
+                algorithms.append(algorithms_item)
+
+        audience = self.audience
+
+        blocked: list[str] | Unset = UNSET
+        if not isinstance(self.blocked, Unset):
+            blocked = self.blocked
+
+        ca = self.ca
+
+        issued_after: str | Unset = UNSET
+        if not isinstance(self.issued_after, Unset):
+            issued_after = self.issued_after.isoformat()
+
+        issuer = self.issuer
+
+        jwks: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.jwks, Unset):
+            jwks = self.jwks.to_dict()
+
+        jwks_url = self.jwks_url
+
+        field_dict: dict[str, Any] = {}
+
+        field_dict.update(
+            {
+                "kind": kind,
+                "rules": rules,
+            }
+        )
+        if algorithms is not UNSET:
+            field_dict["algorithms"] = algorithms
+        if audience is not UNSET:
+            field_dict["audience"] = audience
+        if blocked is not UNSET:
+            field_dict["blocked"] = blocked
+        if ca is not UNSET:
+            field_dict["ca"] = ca
+        if issued_after is not UNSET:
+            field_dict["issuedAfter"] = issued_after
+        if issuer is not UNSET:
+            field_dict["issuer"] = issuer
+        if jwks is not UNSET:
+            field_dict["jwks"] = jwks
+        if jwks_url is not UNSET:
+            field_dict["jwksUrl"] = jwks_url
+
+        return field_dict
+
+    @classmethod
+    def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.issuer_rule import IssuerRule
+        from ..models.json_web_key_set import JsonWebKeySet
+
+        d = dict(src_dict)
+        kind = IssuerKind(d.pop("kind"))
+
+        rules = []
+        _rules = d.pop("rules")
+        for rules_item_data in _rules:
+            rules_item = IssuerRule.from_dict(rules_item_data)
+
+            rules.append(rules_item)
+
+        _algorithms = d.pop("algorithms", UNSET)
+        algorithms: list[JwtAlgorithm] | Unset = UNSET
+        if _algorithms is not UNSET:
+            algorithms = []
+            for algorithms_item_data in _algorithms:
+                algorithms_item = JwtAlgorithm(algorithms_item_data)
+
+                algorithms.append(algorithms_item)
+
+        audience = d.pop("audience", UNSET)
+
+        blocked = cast(list[str], d.pop("blocked", UNSET))
+
+        ca = d.pop("ca", UNSET)
+
+        _issued_after = d.pop("issuedAfter", UNSET)
+        issued_after: datetime.datetime | Unset
+        if isinstance(_issued_after, Unset):
+            issued_after = UNSET
+        else:
+            issued_after = datetime.datetime.fromisoformat(_issued_after)
+
+        issuer = d.pop("issuer", UNSET)
+
+        _jwks = d.pop("jwks", UNSET)
+        jwks: JsonWebKeySet | Unset
+        if isinstance(_jwks, Unset):
+            jwks = UNSET
+        else:
+            jwks = JsonWebKeySet.from_dict(_jwks)
+
+        jwks_url = d.pop("jwksUrl", UNSET)
+
+        issuer_spec = cls(
+            kind=kind,
+            rules=rules,
+            algorithms=algorithms,
+            audience=audience,
+            blocked=blocked,
+            ca=ca,
+            issued_after=issued_after,
+            issuer=issuer,
+            jwks=jwks,
+            jwks_url=jwks_url,
+        )
+
+        return issuer_spec
