@@ -15,8 +15,16 @@ export type Meddler = (
   connection: { readonly firstLine: string; readonly bytesBefore: number; readonly isOld: boolean },
 ) => Buffer | undefined
 
-/** Starts a proxy on a free port of 127.0.0.1. `meddle` can change or block the client's data. */
-export async function tcpProxy(t: TestContext, targetPort: number, meddle: Meddler): Promise<TcpProxy> {
+/**
+ * Starts a proxy on a free port of 127.0.0.1. `meddle` can change or block the client's data, and `watch` gets both
+ * sockets of each connection.
+ */
+export async function tcpProxy(
+  t: TestContext,
+  targetPort: number,
+  meddle: Meddler,
+  watch?: (socket: Socket) => void,
+): Promise<TcpProxy> {
   const sockets = new Set<Socket>()
   let generation = 0
   const server = createServer((near) => {
@@ -29,6 +37,7 @@ export async function tcpProxy(t: TestContext, targetPort: number, meddle: Meddl
       [far, near],
     ] as const) {
       sockets.add(socket)
+      watch?.(socket)
       socket.setNoDelay(true)
       socket.on('error', () => other.destroy())
       socket.on('close', () => {
