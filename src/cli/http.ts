@@ -1,3 +1,4 @@
+import { isLoopbackUrl } from '../types/loopback.ts'
 import { credential } from './access/credentials.ts'
 import { fetchTrust, handshakeError } from './access/trust.ts'
 import { codeOf, CommandError, EXIT } from './exit-codes.ts'
@@ -76,7 +77,9 @@ export class NoResponseError extends CommandError {
 
   constructor(url: string, cause: unknown) {
     super(EXIT.unavailable, `No broker responds at ${url}: ${reasonOf(cause)}.`, {
-      hint: 'Start a cluster with `synod dev`, or choose another broker with --url.',
+      hint: isLoopbackUrl(url)
+        ? 'Start a cluster with `synod dev`, or choose another broker with --url or SYNOD_URL.'
+        : 'Check that the broker runs and that its port is open, or choose another broker with --url.',
       cause,
     })
     this.mayHaveArrived = !['ECONNREFUSED', 'ENOTFOUND'].includes(

@@ -33,7 +33,13 @@ export function loadCertificates(port: Port, files: TlsFiles): Certificates {
     try {
       return parse(readFileSync(files[setting] ?? '', 'utf8'))
     } catch (error) {
-      throw invalid(`${port}.tls.${setting} ${files[setting]} cannot be used: ${reasonOf(error)}.`)
+      const isDenied = (error as NodeJS.ErrnoException).code === 'EACCES'
+      throw invalid(
+        `${port}.tls.${setting} ${files[setting]} cannot be used: ${reasonOf(error)}.`,
+        isDenied
+          ? `Give the file to the broker's user, for example: chown synod ${files[setting]}`
+          : undefined,
+      )
     }
   }
   const authorities = (setting: 'caFile' | 'clientCaFile') =>
@@ -92,8 +98,9 @@ function reasonOf(error: unknown): string {
   return code === 'EACCES' ? 'this user may not read it' : (reason ?? message)
 }
 
-function invalid(sentence: string): SynodError {
-  return new SynodError('invalid-config', sentence, {
-    hint: '`synod tls show FILE` describes a certificate, and `synod tls init HOST` creates one. See docs/encryption.md.',
-  })
+function invalid(
+  sentence: string,
+  hint = '`synod tls show FILE` describes a certificate, and `synod tls init HOST` creates one. See docs/encryption.md.',
+): SynodError {
+  return new SynodError('invalid-config', sentence, { hint })
 }

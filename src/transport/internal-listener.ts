@@ -81,7 +81,11 @@ export class InternalListener {
     const [path = '', query] = (request.url ?? '').split('?', 2)
     const isForBrokers = [LANE_PATH, HELLO_PATH, FORM_PATH].includes(path)
     if (!isForBrokers && !isTypedMessagePath(path))
-      throw new RequestProblem(404, 'Not found', `The internal listener has no endpoint ${path}.`)
+      throw new RequestProblem(
+        404,
+        'Not found',
+        `This port is for brokers, and has no endpoint ${path}. Clients use the public port.`,
+      )
     if (request.method !== 'POST') {
       throw new RequestProblem(405, 'Method not allowed', `${path} takes POST, not ${request.method ?? ''}.`)
     }

@@ -1,4 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { isLoopbackUrl } from '../../types/loopback.ts'
 import { DEFAULT_URL } from '../http.ts'
 
 /** Where a consumer group can start. */
@@ -21,9 +22,9 @@ export function withClientOptions(command: Command): Command {
     .option('--json', 'print JSON')
 }
 
-/** The scheme is optional, as in curl. */
+/** The scheme is optional. For another machine it is https, so that leaving it out cannot reveal the key. */
 function brokerUrl(text: string): string {
-  const url = text.includes('://') ? text : `http://${text}`
+  const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
     throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
   // `fetch` rejects credentials with an error that would look like an unreachable broker.

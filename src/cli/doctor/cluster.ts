@@ -21,6 +21,8 @@ export interface Readiness {
   readonly clockWarning?: string | undefined
   /** The broker's clock minus the local clock, accurate to about a second. Undefined without a `Date` header. */
   readonly clockAheadMs: number | undefined
+  /** Set if the port is open, but the TLS handshake failed. */
+  readonly tlsFailure?: { readonly message: string } | undefined
 }
 
 export interface ClusterView {
@@ -71,6 +73,13 @@ function* checkBroker(
   { id, url, state, reason, pendingStore, disk, own }: BrokerView,
   hasController: boolean,
 ): Generator<Finding> {
+  // Such a broker runs, so the advice to start or remove it would be wrong.
+  if (own.tlsFailure !== undefined)
+    return yield problem(
+      'cluster',
+      `The TLS handshake with broker ${id} fails. ${own.tlsFailure.message}`,
+      'Check its publicUrl and its public.tls.certFile. `synod tls show FILE` describes a certificate.',
+    )
   if (state === 'dead' && own.hasResponded)
     return yield problem(
       'cluster',

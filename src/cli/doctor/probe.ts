@@ -1,5 +1,5 @@
 import { isDowngrade } from '../access/credentials.ts'
-import { fetchTrust } from '../access/trust.ts'
+import { fetchTrust, handshakeError } from '../access/trust.ts'
 import { readCluster } from '../commands/cluster.ts'
 import { addressOf, call, fetchFromBroker, ProblemError } from '../http.ts'
 import { getTopic, listTopicNames } from '../topic-api.ts'
@@ -39,9 +39,10 @@ export async function probeReadiness(url: string, send = fetchFromBroker): Promi
       clockWarning: body.clockWarning,
       clockAheadMs: Number.isNaN(dateMs) ? undefined : dateMs - Date.now(),
     }
-  } catch {
+  } catch (error) {
     // Any failure means that no broker responds at this URL.
-    return { hasResponded: false, isReady: false, reason: undefined, clockAheadMs: undefined }
+    const tlsFailure = handshakeError(url, error)
+    return { hasResponded: false, isReady: false, reason: undefined, clockAheadMs: undefined, tlsFailure }
   }
 }
 

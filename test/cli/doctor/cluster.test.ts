@@ -43,6 +43,13 @@ describe('doctor on a cluster', () => {
     ])
   })
 
+  test('blames the certificate of a broker that runs, instead of calling the broker down', () => {
+    const own = { hasResponded: false, tlsFailure: { message: 'The certificate has expired.' } }
+    assert.deepEqual(judged('1', broker('1'), broker('2', { state: 'dead' }, own), broker('3')), [
+      'problem: The TLS handshake with broker 2 fails. The certificate has expired.',
+    ])
+  })
+
   test('advises a restart for a fenced store, and waiting for a new store', () => {
     const fenced = (changes: Partial<BrokerView>) =>
       checkCluster({
