@@ -287,7 +287,7 @@ test('pings a silent broker, and leaves it if there is no response', async (t) =
       if (count++ > 0) return
       this.on('error', () => undefined)
       this.close()
-      setImmediate(() => dead.onopen?.({} as never))
+      queueMicrotask(() => dead.onopen?.({} as never))
       return dead as unknown as FirstIsDead
     }
   }

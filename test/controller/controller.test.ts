@@ -66,11 +66,11 @@ test('invalid requests are rejected with a reason', async (t) => {
     await cluster.refused(create(cluster, 'orders', spec), 'invalid-config')
   const { directory } = cluster.services(1)
   const nothing = { config: {}, partitions: undefined }
-  const missing = await cluster.refused(directory.alter('missing', nothing, undefined), 'topic-not-found')
-  assert.match(missing.hint ?? '', /Create it/)
+  await cluster.refused(directory.alter('missing', nothing, undefined), 'topic-not-found')
   await cluster.finish(create(cluster, 'orders'))
   const near = await cluster.refused(directory.delete('order', undefined), 'topic-not-found')
-  assert.match(near.hint ?? '', /orders/)
+  // Only the gateway suggests names, because it knows which ones the caller may see.
+  assert.doesNotMatch(`${near.message} ${near.hint}`, /orders/)
 })
 
 test('a broker that is not the controller responds with no-leader', async (t) => {

@@ -12,35 +12,22 @@ import { checkSource } from '../../jwt/check-source.ts'
 import { JwtVerifier } from '../../jwt/verifier.ts'
 import type { Logger } from '../../observability/logger.ts'
 import { json, type Call } from '../../partition/routing/call.ts'
-import type { CallTable } from '../../partition/routing/call-table.ts'
-import type { Timers } from '../../time/clock.ts'
-import { Waiters } from '../../time/waiters.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../../types/ids.ts'
 import { isLoopbackUrl } from '../../types/loopback.ts'
-import type { ControllerCalls } from '../controller-calls.ts'
-import type { MetadataGroup } from '../metadata/metadata-group.ts'
 import type { AccessRequest } from '../requests.ts'
+import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
 import { TicketService } from './ticket-service.ts'
 
 /** How long a change waits for each broker to apply it. */
 const PROPAGATE_MS = 3_000
 /** How long a broker has to say when a key was last used. */
 const LAST_USED_MS = 1_000
-/** How long after its start a broker holds requests back, in the hope of catching up with the controller first. */
-const CATCH_UP_MS = 3_000
 
-export interface AccessOptions {
-  readonly group: MetadataGroup
-  readonly controller: ControllerCalls
-  readonly calls: CallTable
-  readonly clock: Timers
+export interface AccessOptions extends StartupGateOptions {
   readonly log: Logger
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
   readonly isAlive: (broker: BrokerId) => boolean
-  readonly hasLostWrites: () => boolean
-  /** This broker's own settings let only its own machine reach it. */
-  readonly isLocal: boolean
   /** The setting `insecure`. */
   readonly isInsecure: boolean
 }
@@ -57,20 +44,15 @@ export class AccessService implements Access {
   readonly #listeners = new Set<ChangeListener>()
   /** The listeners that are still acting on a change. */
   readonly #reacting = new Set<Promise<void>>()
-  readonly #catchingUp = new Waiters<0>()
-  readonly #catchUpUntilMs: number
-  /** A new store knows no keys, which must not look like a cluster that has none. */
-  readonly #hadMetadata: boolean
-  #isCurrent = false
+  readonly #gate: StartupGate
   /** Whether all members have loopback URLs, as of a slot of the metadata. */
   #members = { slot: -1, areLocal: false }
 
   constructor(options: AccessOptions) {
     this.#options = options
     const { group, calls, clock } = options
-    this.#catchUpUntilMs = clock.nowMs() + CATCH_UP_MS
+    this.#gate = new StartupGate(options)
     this.#tickets = new TicketService(options)
-    this.#hadMetadata = group.metadata.clusterId !== ''
     this.#jwts = new JwtVerifier({
       ...options,
       issuers: () => this.issuers(),
@@ -108,8 +90,7 @@ export class AccessService implements Access {
 
   /** This broker has applied every change from before its start. */
   caughtUp(): void {
-    this.#isCurrent = true
-    this.#catchingUp.wake(0)
+    this.#gate.caughtUp()
   }
 
   stop(): void {
@@ -136,7 +117,7 @@ export class AccessService implements Access {
 
   identify(caller: Caller): Principal | Promise<Principal> {
     try {
-      const found = this.#isCurrent ? this.#identifyNow(caller) : this.#identifyAtStart(caller)
+      const found = this.#gate.pass()?.then(() => this.#identifyNow(caller)) ?? this.#identifyNow(caller)
       if (!(found instanceof Promise)) return this.use.accepted(found)
       found.then(
         (principal) => this.use.accepted(principal),
@@ -149,40 +130,10 @@ export class AccessService implements Access {
     }
   }
 
-  /**
-   * A key may have been revoked while this broker was down. Without a controller, the broker goes on with the keys that
-   * it knows: otherwise the loss of one majority would make every topic unreadable.
-   */
-  async #identifyAtStart(caller: Caller): Promise<Principal> {
-    const { clock, controller } = this.#options
-    // A fenced broker does not register, but it can still catch up.
-    controller.catchUp().then(
-      () => this.caughtUp(),
-      () => {},
-    )
-    const leftMs = this.#catchUpUntilMs - clock.nowMs()
-    if (leftMs > 0) await this.#catchingUp.wait(0, { clock, ms: leftMs, error: starting }).catch(() => {})
-    if (!this.#isCurrent && !this.#canRelyOnStore) throw starting()
-    return this.#identifyNow(caller)
-  }
-
-  /** A revocation waits only for members, so a broker that is joining or was removed must not accept credentials. */
   #identifyNow(caller: Caller): Principal | Promise<Principal> {
-    const { group, calls } = this.#options
-    const membership = group.metadata.broker(calls.self)?.membership ?? 'removed'
-    if (membership === 'removed' && !group.metadata.access.isEmpty) throw starting()
     const ticket = caller.authorization === undefined ? caller.ticket : undefined
     if (ticket === undefined) return this.#authenticator.identify(caller)
     return this.#tickets.redeem(ticket).then((identity) => this.#authenticator.resolve(identity))
-  }
-
-  /** Whether the stored keys include every change that this broker has ever confirmed. */
-  get #canRelyOnStore(): boolean {
-    const { group, isLocal, hasLostWrites } = this.#options
-    const { appliedSlot, access } = group.metadata
-    if (!this.#hadMetadata || appliedSlot < group.heldAccessSlot) return false
-    // Opening the cluster to other machines is too risky on stale knowledge.
-    return access.isEmpty ? isLocal : !hasLostWrites()
   }
 
   resolve(identity: Identity): Principal {
@@ -311,13 +262,6 @@ export class AccessService implements Access {
       }
     return isLocal && this.#members.areLocal ? 'local' : 'none'
   }
-}
-
-function starting(): SynodError {
-  return new SynodError('no-leader', 'This broker is starting: it has not learned the cluster’s keys yet.', {
-    hint: 'Wait until /readyz answers 200, or use another broker.',
-    retryAfterMs: 1_000,
-  })
 }
 
 function notStored(): SynodError {
