@@ -11,6 +11,10 @@ const start = (requestId: string, wish: object) => ({
   wish,
 })
 
+const KEY = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'ops', createdAtMs: 6 }
+const BY_KEY = { principal: `key:${KEY.id}`, keyId: KEY.id }
+const ISSUER = { version: 'v1', rules: [{ claim: 'sub', value: 'ada', grants: ['admin'] }], blocked: [] }
+
 /** A log in which every kind of command changes the metadata. */
 export const SAMPLE_LOG = [
   ...formed(4),
@@ -51,6 +55,33 @@ export const SAMPLE_LOG = [
     broker: brokerInfo(id, { levels: SUPPORTED_LEVELS }),
   })),
   { kind: 'raiseLevel', level: SUPPORTED_LEVELS.max },
+  {
+    kind: 'createKey',
+    key: { ...KEY, grants: ['admin'], limits: { streams: 5 } },
+    by: { principal: 'anonymous' },
+  },
+  { ...createTopic({ name: 'd' }), by: { ...BY_KEY, partitionsMax: 9 } },
+  { kind: 'alterKey', id: KEY.id, change: { limits: { streams: null }, expiresAtMs: 9 }, by: BY_KEY },
+  { kind: 'alterKey', id: 'anonymous', change: { grants: ['read:a'] }, by: BY_KEY },
+  { kind: 'putIssuer', issuer: { ...ISSUER, kind: 'certificate', name: 'machines' }, by: BY_KEY },
+  {
+    kind: 'putIssuer',
+    issuer: {
+      ...ISSUER,
+      kind: 'jwt',
+      name: 'corp',
+      issuer: 'https://id.example',
+      audience: 'synod',
+      algorithms: ['ES256'],
+    },
+    by: BY_KEY,
+  },
+  { kind: 'deleteIssuer', name: 'machines', ifVersion: 'v1', by: BY_KEY },
+  {
+    kind: 'revokeKey',
+    id: KEY.id,
+    by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
+  },
 ] as readonly Command[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */
