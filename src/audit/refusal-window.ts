@@ -1,4 +1,5 @@
 import type { Timer, Timers } from '../time/clock.ts'
+import { networkOf } from '../types/network-of.ts'
 import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000
@@ -31,7 +32,7 @@ export class RefusalWindow {
   add(event: AuditEvent): void {
     this.#timer ??= this.#timers.later(() => this.close(), WINDOW_MS)
     const { principal, address } = event
-    const caller = `${principal} ${address}`
+    const caller = `${principal} ${networkOf(address ?? '')}`
     const kind = `${caller} ${event.event} ${event.code} ${event.scope} ${event.target}`
     if (this.#tallies.has(kind)) return this.#count(kind, event)
     const kindCount = this.#kindCounts.get(caller) ?? 0

@@ -2,8 +2,10 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Health } from '../types/status.ts'
+import { isLoopback } from '../types/loopback.ts'
 import { isProbePath, probeResponse } from './admin/probes.ts'
 import type { GatewayOptions } from './options.ts'
+import { isUnknownHost } from './server/cors.ts'
 
 export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log'> {
   health(): Health
@@ -12,6 +14,7 @@ export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log
 /** Few, so that this port cannot use up the file descriptors of the store. */
 const CONNECTIONS_MAX = 64
 const TIMEOUT_MS = 5_000
+const NO_NAMES = { allowed: [], publicUrl: undefined }
 
 /** The probes and /metrics on a port of their own, in plain HTTP and without a key, for kubelet and Prometheus. */
 export class ManagementServer {
@@ -47,12 +50,25 @@ export class ManagementServer {
     return closed
   }
 
-  async #respond({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(
+    { method, url = '', headers, socket }: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
     // One request per connection, so that idle clients cannot take the place of a probe.
     const send = (status: number, type: string, body: string): void =>
       void response
         .writeHead(status, { 'Content-Type': type, 'Cache-Control': 'no-store', Connection: 'close' })
         .end(body)
+    const reject = (status: number, title: string, detail: string, hint: string): void =>
+      send(status, 'application/problem+json', JSON.stringify({ status, title, detail, hint }))
+    // A web page whose host name resolves to the loopback address could otherwise read the names of all topics.
+    if (isLoopback(socket.localAddress) && isUnknownHost(headers.host ?? '', () => NO_NAMES))
+      return reject(
+        403,
+        'Forbidden',
+        'The management port does not know this host name.',
+        'Use its IP address.',
+      )
     const [path = ''] = url.split('?', 1)
     const isRead = method === 'GET' || method === 'HEAD'
     if (isRead && path === '/metrics')
@@ -66,7 +82,6 @@ export class ManagementServer {
       return send(status, 'application/json', JSON.stringify(body))
     }
     const detail = 'The management port serves only GET /livez, /readyz, /startupz and /metrics.'
-    const problem = { status: 404, title: 'Not found', detail, hint: 'The API is on the public port.' }
-    send(404, 'application/problem+json', JSON.stringify(problem))
+    reject(404, 'Not found', detail, 'The API is on the public port.')
   }
 }

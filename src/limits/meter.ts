@@ -1,5 +1,6 @@
 import { ANONYMOUS, type Principal } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
+import { networkOf } from '../types/network-of.ts'
 import { sleep } from '../time/clock.ts'
 import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
 
@@ -117,15 +118,4 @@ export class Meter {
       },
     )
   }
-}
-
-/** One IPv6 client usually owns a whole /64 network, and could use a new address for each request. */
-function networkOf(address: string): string {
-  if (!address.includes(':')) return address
-  const [head = [], tail = []] = address.split('::').map((part) => (part === '' ? [] : part.split(':')))
-  const groups = [...head, ...Array<string>(Math.max(0, 8 - head.length - tail.length)).fill('0'), ...tail]
-  return `${groups
-    .slice(0, 4)
-    .map((group) => Number.parseInt(group, 16).toString(16))
-    .join(':')}::/64`
 }

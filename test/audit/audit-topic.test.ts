@@ -99,7 +99,7 @@ test('a flood of refusals gives a bounded number of events, whose counts add up'
   const window = new RefusalWindow(clock, (event) => events.push(event))
   const refuse = (address: string, target: string) =>
     window.add({ event: 'getTopic', outcome: 'refused', address, target })
-  for (let count = 0; count < 5_000; count++) refuse('scanner', `/${count}`)
+  for (let count = 0; count < 5_000; count++) refuse(`2001:db8::${count}`, `/${count}`)
   assert.equal(events.length, KINDS_MAX.perCaller)
   refuse('other', '/')
   refuse('other', '/')
@@ -111,6 +111,6 @@ test('a flood of refusals gives a bounded number of events, whose counts add up'
     events.reduce((sum, { count = 1 }) => sum + count, 0),
     10_002,
   )
-  refuse('scanner', '/next')
+  refuse('2001:db8::1', '/next')
   assert.equal(events.at(-1)!.target, '/next')
 })

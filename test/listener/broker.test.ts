@@ -10,6 +10,7 @@ import { after, before, test } from 'node:test'
 import { connect } from 'node:tls'
 import { promisify } from 'node:util'
 import { WebSocket } from 'ws'
+import supertest from 'supertest'
 import { parse } from 'yaml'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { FORM_PATH, HELLO_PATH } from '../../src/transport/bootstrap-endpoints.ts'
@@ -154,6 +155,11 @@ test('no public operation exists on the internal or the management port, and no 
   const typed = ['prepare', 'accept', 'learn', 'sync'].map((kind) => `/internal/v1/paxos/${kind}`)
   for (const path of [LANE_PATH, HELLO_PATH, FORM_PATH, ...typed])
     assert.equal((await tlsCall(broker.url + path, { ca, method: 'POST' })).status, 404, path)
+})
+
+test('the management port rejects a host name that was rebound to the loopback address', async () => {
+  const { status } = await supertest(management).get('/metrics').set('Host', 'attacker.example')
+  assert.equal(status, 403)
 })
 
 test('the metrics count handshakes, and show when the certificates expire', async () => {
