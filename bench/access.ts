@@ -13,10 +13,10 @@ import { benchOptions } from './support/options.ts'
 /**
  * Measures what credentials add to a request, and whether the time of a rejection reveals anything. The gateway, the
  * socket and access control are real. The log is a stub, because the noise of a disk is far larger than these
- * differences. `npm run bench:access [-- --rounds 200 --requests 500]`
+ * differences. `npm run bench:access [-- --rounds 300 --requests 128]`
  */
-const { rounds, requests } = benchOptions({ rounds: 200, requests: 500 }).counts
-const WARM_UP_ROUNDS = 30
+const { rounds, requests } = benchOptions({ rounds: 300, requests: 128 }).counts
+const WARM_UP_ROUNDS = 100
 const VALUE = 'x'.repeat(100)
 const NO_HOOKS = { after() {} } as unknown as TestContext
 
@@ -39,27 +39,38 @@ async function startGateway() {
   return { cluster, access, ...(await gateway.listen({ host: '127.0.0.1', port: 0 })) }
 }
 
-/** Returns a function that sends the request `requests` times, and returns the microseconds for each. */
-async function measurer(port: number, status: number, line: string, credential?: string) {
+/** Returns a function that sends the request `requests` times, `depth` at once, and returns the microseconds for each. */
+async function measurer(port: number, { status, line, depth }: Exchange, credential?: string) {
   const socket = connect({ port, host: '127.0.0.1', noDelay: true })
   await once(socket, 'connect')
   const authorization = credential === undefined ? '' : `Authorization: Bearer ${credential}\r\n`
   const rest = line.startsWith('POST') ? `Content-Length: ${VALUE.length}\r\n\r\n${VALUE}` : '\r\n'
-  const request = Buffer.from(`${line} HTTP/1.1\r\nHost: localhost\r\n${authorization}${rest}`)
+  const burst = Buffer.from(`${line} HTTP/1.1\r\nHost: localhost\r\n${authorization}${rest}`.repeat(depth))
   let left = 0
   let finish = () => {}
-  socket.on('data', (response: Buffer) => {
-    assert.equal(parseResponse(response)?.status, status)
-    if (--left > 0) socket.write(request)
-    else finish()
+  let unread: Buffer = Buffer.alloc(0)
+  socket.on('data', (data: Buffer) => {
+    unread = unread.length === 0 ? data : Buffer.concat([unread, data])
+    for (let response; (response = parseResponse(unread)) !== undefined; left--) {
+      assert.equal(response.status, status)
+      unread = unread.subarray(response.byteLength)
+    }
+    if (left === 0) finish()
+    else if (left % depth === 0 && unread.length === 0) socket.write(burst)
   })
   return async () => {
     const startMs = performance.now()
-    left = requests
-    socket.write(request)
+    const count = (left = depth * Math.ceil(requests / depth))
+    socket.write(burst)
     await new Promise<void>((resolve) => (finish = resolve))
-    return ((performance.now() - startMs) * 1_000) / requests
+    return ((performance.now() - startMs) * 1_000) / count
   }
+}
+
+interface Exchange {
+  readonly line: string
+  readonly status: number
+  readonly depth: number
 }
 
 type Measure = Awaited<ReturnType<typeof measurer>>
@@ -91,24 +102,32 @@ const open = await startGateway()
 const { cluster, access, port } = await startGateway()
 const spec = { name: 'shop', grants: ['produce:orders'], limits: {} }
 const { text: key, value } = await cluster.finish(access.createKey(spec, BY_OPERATOR))
-const produce = 'POST /v1/topics/orders/records'
-const read = (topic: string) => `GET /v1/topics/${topic}/records`
-/** The key's own id, with another secret. */
-const wrongSecret = generateKey(value.id).text
+const produce = (depth: number) => ({ line: 'POST /v1/topics/orders/records', status: 201, depth })
+const read = (topic: string, status: number) => ({
+  line: `GET /v1/topics/${topic}/records`,
+  status,
+  depth: 1,
+})
 
+for (const depth of [64, 1])
+  await compare(
+    `produce with a key against none, ${depth} in flight`,
+    await measurer(open.port, produce(depth)),
+    await measurer(port, produce(depth), key),
+  )
 await compare(
-  'produce with a key, against an open cluster',
-  await measurer(open.port, 201, produce),
-  await measurer(port, 201, produce, key),
+  'the same header, ignored by an open cluster',
+  await measurer(open.port, produce(1)),
+  await measurer(open.port, produce(1), 'x'.repeat(key.length)),
 )
 await compare(
   '403 for a topic that exists, against a missing one',
-  await measurer(port, 403, read('absent'), key),
-  await measurer(port, 403, read('hidden'), key),
+  await measurer(port, read('absent', 403), key),
+  await measurer(port, read('hidden', 403), key),
 )
 await compare(
   '401 for a wrong secret, against an unknown id',
-  await measurer(port, 401, read('orders'), generateKey().text),
-  await measurer(port, 401, read('orders'), wrongSecret),
+  await measurer(port, read('orders', 401), generateKey().text),
+  await measurer(port, read('orders', 401), generateKey(value.id).text),
 )
 process.exit(0)
