@@ -22,6 +22,7 @@ import { auditError, auditSecretUse, isChange } from './server/request-audit.ts'
 import { limitRequest } from './server/request-limits.ts'
 import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
+import { StrangerPace } from './stranger-pace.ts'
 
 export const REQUEST_HEADERS_MAX = 64
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
@@ -40,6 +41,7 @@ export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
   readonly #origins: OriginGuard
+  readonly #strangers: StrangerPace
   readonly #table = new RouteTable(ENDPOINTS.map(withAudit))
   /** Shared with WebSocket sessions, which also produce. */
   readonly produceParts: ProduceParts
@@ -49,6 +51,7 @@ export class Dispatcher {
     this.#origins = origins
     this.#gateway = gateway
     this.#bodies = bodies
+    this.#strangers = new StrangerPace(gateway.options.connectionsMax)
     const admission = new Admission(gateway.options.storingBytesMax)
     this.produceParts = {
       creator: new TopicCreator(),
@@ -91,8 +94,9 @@ export class Dispatcher {
       operationId: '',
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
-    this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) => {
+    this.#handle(request, response, { context, awaitsContinue }).catch(async (error: unknown) => {
       try {
+        await this.#strangers.enter(context.principal)
         auditError(context, context.operationId, error)
         this.#fail(request, response, context, error)
       } catch (failure) {
@@ -147,6 +151,8 @@ export class Dispatcher {
     context.rule = endpoint.route.access
     const parts = this.produceParts
     if (endpoint.route.request?.body !== undefined) checkEncoding(request)
+    const turn = this.#strangers.enter(context.principal)
+    if (turn !== undefined) await turn
     if (endpoint.body === undefined)
       return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
 

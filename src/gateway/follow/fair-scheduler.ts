@@ -25,6 +25,10 @@ export class FairScheduler {
     this.#bytesMax = bytesMax
   }
 
+  get waitingCount(): number {
+    return this.#waiting.length
+  }
+
   /** Call before encoding or writing `byteCount` bytes. If it returns a promise, wait for it first. */
   enter(byteCount: number): Promise<void> | undefined {
     if (this.#waiting.length === 0 && this.#bytes < this.#bytesMax) {
