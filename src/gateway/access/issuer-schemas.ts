@@ -124,7 +124,7 @@ function timeOf(given: string): number {
   const ms = parseTimestamp(given)
   if (ms !== undefined) return ms
   throw invalid(
-    `'issuedAfter' is not a time: '${given.slice(0, 80)}'.`,
+    `'issuedAfter' is not a time from 1970 to 9999: '${given.slice(0, 80)}'.`,
     'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
   )
 }

@@ -226,9 +226,13 @@ function changedKeyJson({ value, brokersBehind }: Propagated<Key>) {
 function expiryOf(text: string): number {
   const expiresAtMs = parseTimestamp(text)
   if (expiresAtMs !== undefined) return expiresAtMs
-  throw new SynodError('invalid-field', `'expiresAt' is not a time: '${text.slice(0, 80)}'.`, {
-    hint: 'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
-  })
+  throw new SynodError(
+    'invalid-field',
+    `'expiresAt' is not a time from 1970 to 9999: '${text.slice(0, 80)}'.`,
+    {
+      hint: 'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
+    },
+  )
 }
 
 function etagOf({ id, revision }: Key): string {

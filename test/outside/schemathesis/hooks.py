@@ -33,6 +33,16 @@ RIGHT_REJECTIONS = re.compile(
             # A schema cannot compare two fields.
             "is named twice",
             "name the same delivery",
+            "'jwks' excludes",
+            # The fields that an issuer needs depend on its kind, and a rule needs one of three.
+            "is only for JWTs",
+            "'(issuer|audience)' is missing",
+            "Certificates have no claim",
+            r"'rules\.\d+' has no effect",
+            # The format date-time has no bounds.
+            "is not a time from 1970 to 9999",
+            # Schemathesis guesses that an issuer's field `issuer` is the path parameter. That is its `name`.
+            "^'issuer' is invalid: Invalid string: must match",
             # A pattern cannot limit a duration that has a unit.
             "is not a valid value for 'delay'",
             # This depends on the group's mode.
