@@ -46,6 +46,7 @@ export const LAYERS = {
 
   paxos: ['types'],
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
+  trace: ['types', ...PAXOS_TYPES],
 
   codec: ['types', ...PAXOS_TYPES],
   listener: BASE,
@@ -104,4 +105,4 @@ LAYERS.broker = Object.keys(LAYERS).filter((layer) => !/^(cli|index)\b/.test(lay
 LAYERS['broker.ts'] = [...LAYERS.broker, 'broker']
 
 /** Layers that import no packages, not even Node's, so that they also run in a browser. */
-export const WITHOUT_PACKAGES = ['types', 'errors.ts', 'paxos', 'detector']
+export const WITHOUT_PACKAGES = ['types', 'errors.ts', 'paxos', 'detector', 'trace']
