@@ -4834,6 +4834,12 @@ paths:
                 description: The broker that leads the partition.
               required: false
               description: The broker that leads the partition.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              required: false
+              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
             Idempotency-Replayed:
               schema:
                 type: string
@@ -4865,6 +4871,12 @@ paths:
                 description: The broker that leads the partition.
               required: false
               description: The broker that leads the partition.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              required: false
+              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
           content:
             application/json:
               schema:
@@ -5299,6 +5311,12 @@ paths:
                 description: The broker that leads the partition.
               required: false
               description: The broker that leads the partition.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              required: false
+              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
             Idempotency-Replayed:
               schema:
                 type: string
@@ -5330,6 +5348,12 @@ paths:
                 description: The broker that leads the partition.
               required: false
               description: The broker that leads the partition.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              required: false
+              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
           content:
             application/json:
               schema:
@@ -6062,6 +6086,18 @@ paths:
                 description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
               required: false
               description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the record.
+              required: false
+              description: The Paxos slot that holds the record.
+            Record-Ballot:
+              schema:
+                type: string
+                description: The ballot that first proposed that slot, as `configuration.round.broker`.
+              required: false
+              description: The ballot that first proposed that slot, as `configuration.round.broker`.
           content:
             application/octet-stream:
               schema:
@@ -6082,6 +6118,18 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Record-Slot:
+              schema:
+                type: string
+                description: The Paxos slot that holds the record.
+              required: false
+              description: The Paxos slot that holds the record.
+            Record-Ballot:
+              schema:
+                type: string
+                description: The ballot that first proposed that slot, as `configuration.round.broker`.
+              required: false
+              description: The ballot that first proposed that slot, as `configuration.round.broker`.
         "304":
           description: The cached response is still valid.
           headers:

@@ -47,6 +47,8 @@ export interface AppendReceipt {
   readonly recordCount: number
   readonly appendedAtMs: number
   readonly duplicate: boolean
+  /** The slot that holds the records. It is missing for a duplicate, and if the leader is an older broker. */
+  readonly slot?: number
   readonly leader: BrokerId
 }
 

@@ -31,11 +31,18 @@ export interface StoredRecord {
   readonly headers: readonly RecordHeader[]
 }
 
+/** Where Paxos stored a batch. It is unknown for a batch that was read from an older broker. */
+export interface LogPlace {
+  readonly slot?: number | undefined
+  /** The ballot that first proposed the batch, as `config.round.broker`. */
+  readonly ballot?: string | undefined
+}
+
 /**
  * The committed records of one slot. While a batch is cached, all readers get the same object, so they can share its
  * encodings.
  */
-export interface CommittedBatch {
+export interface CommittedBatch extends LogPlace {
   readonly baseOffset: number
   readonly recordCount: number
   readonly appendedAtMs: number

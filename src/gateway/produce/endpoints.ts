@@ -57,6 +57,10 @@ const idempotencyHeaders = z.object({
 
 const producedHeaders = responseHeaders.extend({
   'Synod-Leader': z.string().optional().describe('The broker that leads the partition.'),
+  'Record-Slot': z
+    .string()
+    .optional()
+    .describe('The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.'),
 })
 const replayedHeaders = producedHeaders.extend({
   'Idempotency-Replayed': z

@@ -54,6 +54,13 @@ const cacheHeaders = responseHeaders.extend({
 const ifNoneMatch = readAfter.extend({
   'if-none-match': z.string().optional().describe('The ETag of a cached response.'),
 })
+const placeHeaderShape = {
+  'Record-Slot': z.string().optional().describe('The Paxos slot that holds the record.'),
+  'Record-Ballot': z
+    .string()
+    .optional()
+    .describe('The ballot that first proposed that slot, as `configuration.round.broker`.'),
+}
 const notModified = { description: 'The cached response is still valid.', headers: cacheHeaders }
 
 export const READ_ENDPOINTS: readonly Endpoint[] = [
@@ -147,11 +154,14 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         200: {
           description: 'The value.',
           content: valueContent,
-          headers: cacheHeaders.extend(valueHeaderShape),
+          headers: cacheHeaders.extend(valueHeaderShape).extend(placeHeaderShape),
         },
         304: notModified,
         307: redirectResponse,
-        204: { description: 'The record is a tombstone: it has no value.', headers: responseHeaders },
+        204: {
+          description: 'The record is a tombstone: it has no value.',
+          headers: responseHeaders.extend(placeHeaderShape),
+        },
         ...problems(
           ...PARTITION_MISSING,
           'offset-trimmed',

@@ -38,6 +38,8 @@ export async function readRecord(
   const status = record.form === 'tombstone' ? 204 : 200
   if (response.destroyed) return
   const headers = valueHeaders(partition, record)
+  const { slot, ballot } = result.batches[0] ?? {}
+  if (slot !== undefined) Object.assign(headers, { 'Record-Slot': String(slot), 'Record-Ballot': ballot })
   if (status === 200) {
     const { clusterId } = context.ports.cluster
     const range = { topicId: topic.id, partition, fromOffset, nextOffset: fromOffset + 1 }

@@ -170,7 +170,10 @@ export function receiptJson(
   )
 }
 
-/** Sets Synod-Leader if one broker leads all partitions involved, and Idempotency-Replayed if nothing was new. */
+/**
+ * Sets Synod-Leader if one broker leads all partitions involved, Record-Slot if one slot holds all records, and
+ * Idempotency-Replayed if nothing was new.
+ */
 export function producedHeaders(
   receipts: readonly AppendReceipt[],
   appendOptions: AppendOptions,
@@ -179,6 +182,8 @@ export function producedHeaders(
   const leader = receipts[0]?.leader
   if (leader !== undefined && receipts.every((receipt) => receipt.leader === leader))
     headers['Synod-Leader'] = String(leader)
+  const slot = receipts.length === 1 ? receipts[0]?.slot : undefined
+  if (slot !== undefined) headers['Record-Slot'] = String(slot)
   if (appendOptions.idempotency?.kind === 'key' && receipts.every(({ duplicate }) => duplicate))
     headers['Idempotency-Replayed'] = 'true'
   return headers

@@ -24,6 +24,8 @@ const EXPOSED = [
   'Record-Offset',
   'Record-Partition',
   'Record-Timestamp',
+  'Record-Slot',
+  'Record-Ballot',
   'Record-Key',
   'Record-Key-Base64',
   'Record-Headers-Base64',

@@ -1,9 +1,10 @@
 import { Waiters } from '../../time/waiters.ts'
 import { slot, type GroupId } from '../../types/ids.ts'
 import type { ReadBounds, ReadResult } from '../../types/log.ts'
-import type { CommittedBatch } from '../../types/record.ts'
+import type { CommittedBatch, LogPlace } from '../../types/record.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import { SynodError } from '../../errors.ts'
+import { formatBallot } from '../../paxos/ballot.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../paxos/options.ts'
 import { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
 import type { OffsetMark } from '../../storage/log-store.ts'
@@ -235,7 +236,7 @@ export class Partition implements HostedGroup {
   #applied(entry: Entry, result: AppliedBatch): void {
     if (result.kind !== 'appended') return
     const body = this.#shared.cache.bodyOf(entry.body)
-    this.#cache.add(committedBatch(body, result.baseOffset))
+    this.#cache.add(committedBatch(body, result.baseOffset, placeOf(entry)))
   }
 
   #turnEnded(): void {
@@ -288,7 +289,7 @@ export class Partition implements HostedGroup {
     for (const entry of entries) {
       const baseOffset = bySlot.get(entry.slot)
       if (baseOffset !== undefined)
-        batches.push(this.#cache.find(baseOffset) ?? committedBatch(entry.body, baseOffset))
+        batches.push(this.#cache.find(baseOffset) ?? committedBatch(entry.body, baseOffset, placeOf(entry)))
     }
     return batches
   }
@@ -300,6 +301,10 @@ export class Partition implements HostedGroup {
     const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)
     this.#allInSyncAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
   }
+}
+
+function placeOf(entry: Entry): LogPlace {
+  return { slot: entry.slot, ballot: formatBallot(entry.origin) }
 }
 
 function tuningOf(config: TopicConfig): PaxosTuning {

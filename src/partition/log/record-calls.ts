@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { SynodError } from '../../errors.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { AppendReceipt, Freshness, ReadBounds, ReadResult, StartPosition } from '../../types/log.ts'
+import type { LogPlace } from '../../types/record.ts'
 import { outOfRange, replicaDamaged } from '../errors.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { batchBody, committedBatch, peekBatch } from '../records/record-batch.ts'
@@ -41,14 +42,18 @@ const APPEND: Codec<Append> = {
 const READ_RESULT: Codec<ReadResult> = {
   encode({ batches, logStart, highWatermark }) {
     const bodies = batches.map(batchBody)
-    const sizes = batches.map(({ baseOffset }, index) => [baseOffset, bodies[index]!.length])
+    const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
+      baseOffset,
+      bodies[index]!.length,
+      { slot, ballot },
+    ])
     return [[logStart, highWatermark, sizes], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes] = head as [number, number, [number, number][]]
+    const [logStart, highWatermark, sizes] = head as [number, number, [number, number, LogPlace?][]]
     let end = 0
-    const batches = sizes.map(([baseOffset, size]) =>
-      committedBatch(bytes.subarray(end, (end += size)), baseOffset),
+    const batches = sizes.map(([baseOffset, size, place]) =>
+      committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
     return { batches, logStart, highWatermark }
   },

@@ -7,15 +7,20 @@ export interface AppendOutcome {
   readonly recordCount: number
   readonly appendedAtMs: number
   readonly duplicate: boolean
+  /** A duplicate has none: its own slot holds no records, and the original's is not remembered. */
+  readonly slot?: number
 }
 
 /** Converts the state machine's result to a receipt, or throws the corresponding error. */
 export function outcomeOf(result: AppliedBatch): AppendOutcome {
   switch (result.kind) {
-    case 'appended':
+    case 'appended': {
+      const { baseOffset, recordCount, appendedAtMs, slot } = result
+      return { baseOffset, recordCount, appendedAtMs, duplicate: false, slot }
+    }
     case 'duplicate': {
       const { baseOffset, recordCount, appendedAtMs } = result
-      return { baseOffset, recordCount, appendedAtMs, duplicate: result.kind === 'duplicate' }
+      return { baseOffset, recordCount, appendedAtMs, duplicate: true }
     }
     case 'fenced':
       throw new SynodError(

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { asBuffer } from '../../codec/bytes.ts'
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { CommittedBatch, Idempotency, RecordDraft, StoredRecord } from '../../types/record.ts'
+import type { CommittedBatch, Idempotency, LogPlace, RecordDraft, StoredRecord } from '../../types/record.ts'
 import {
   checkEncoding,
   hasHeaders,
@@ -332,10 +332,14 @@ class StoredBatch implements CommittedBatch {
   readonly recordCount: number
   readonly appendedAtMs: number
   readonly byteLength: number
+  readonly slot: number | undefined
+  readonly ballot: string | undefined
   #records: WeakRef<readonly StoredRecord[]> | undefined
 
-  constructor(body: Buffer, baseOffset: number) {
+  constructor(body: Buffer, baseOffset: number, place: LogPlace) {
     this.body = body
+    this.slot = place.slot
+    this.ballot = place.ballot
     this.baseOffset = baseOffset
     this.byteLength = body.length
     this.appendedAtMs = readUint53(body, APPENDED_AT)
@@ -360,7 +364,7 @@ class StoredBatch implements CommittedBatch {
  * can be many times larger than their bytes, and no cache accounts for them.
  * Throws `MalformedBatchError` if the fixed header is invalid.
  */
-export function committedBatch(body: Uint8Array, baseOffset: number): CommittedBatch {
+export function committedBatch(body: Uint8Array, baseOffset: number, place: LogPlace = {}): CommittedBatch {
   invariant(
     Number.isSafeInteger(baseOffset) && baseOffset >= 0,
     'An offset is a whole number from 0.',
@@ -370,7 +374,7 @@ export function committedBatch(body: Uint8Array, baseOffset: number): CommittedB
     body.length >= BATCH_FIXED_BYTES && body[0] === VERSION,
     'A stored batch has an invalid header.',
   )
-  return new StoredBatch(asBuffer(body), baseOffset)
+  return new StoredBatch(asBuffer(body), baseOffset, place)
 }
 
 /** The bytes that were passed to `committedBatch`. Do not modify them. */

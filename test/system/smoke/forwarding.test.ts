@@ -12,11 +12,20 @@ test('Answers every call on every broker, also on those that hold no replica', a
   await createTopic(urls[0]!, 'orders', { partitions: 1, replicationFactor: 3 })
   const counts = urls.map((url) => subscribe(t, url))
   await Promise.all(counts.map((count) => count.opened))
+  const leaders: (string | null)[] = []
+  const slots: (string | null)[] = []
   for (const [index, url] of urls.entries()) {
     const answer = await produce(url, 'orders', `by broker ${index}`)
     assert.equal(answer.status, 201)
     assert.equal(answer.body['offset'], index)
+    slots.push(answer.headers.get('record-slot'))
+    leaders.push(answer.headers.get('synod-leader'))
   }
+  assert.equal(
+    new Set(slots.map(Number).filter((slot) => slot > 0)).size,
+    urls.length,
+    'each has its own slot',
+  )
   for (const url of urls) {
     // A replica serves what it knows to be committed: the last record comes to it a moment after its producer's answer.
     await eventually(async () => {
@@ -30,6 +39,9 @@ test('Answers every call on every broker, also on those that hold no replica', a
     assert.equal(paxos.body['role'], 'leader', 'the leader is asked how the partition decides')
     const raw = await call(url, '/v1/topics/orders/partitions/0/records/0')
     assert.equal(raw.body['text'], 'by broker 0')
+    assert.equal(raw.headers.get('record-slot'), slots[0])
+    const ballot = raw.headers.get('record-ballot')
+    assert.equal(ballot?.split('.')[2], leaders[0], 'the ballot names the broker that proposed the record')
     assert.equal((await topicOf(url, 'orders')).partitions[0]?.inSync?.length, 3)
   }
   await eventually(() =>
@@ -38,6 +50,9 @@ test('Answers every call on every broker, also on those that hold no replica', a
       urls.map(() => urls.length),
     ),
   )
+  const once = () => produce(urls[0]!, 'orders', 'once', { 'idempotency-key': 'once' })
+  assert.ok((await once()).headers.has('record-slot'))
+  assert.equal((await once()).headers.get('record-slot'), null, 'a duplicate names no slot')
 })
 
 function subscribe(

@@ -4380,6 +4380,8 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
+                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
+                    "Record-Slot"?: string;
                     /** @description `true` if an earlier request with this key was already stored. */
                     "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
@@ -4397,6 +4399,8 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
+                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
+                    "Record-Slot"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -4614,6 +4618,8 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
+                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
+                    "Record-Slot"?: string;
                     /** @description `true` if an earlier request with this key was already stored. */
                     "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
@@ -4631,6 +4637,8 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
+                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
+                    "Record-Slot"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5199,6 +5207,10 @@ export interface operations {
                     "Record-Key-Base64"?: string;
                     /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
                     "Record-Headers-Base64"?: string;
+                    /** @description The Paxos slot that holds the record. */
+                    "Record-Slot"?: string;
+                    /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
+                    "Record-Ballot"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5212,6 +5224,10 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The Paxos slot that holds the record. */
+                    "Record-Slot"?: string;
+                    /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
+                    "Record-Ballot"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
