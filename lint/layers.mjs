@@ -35,6 +35,7 @@ export const LAYERS = {
   'version.ts': [],
   'partitioner.ts': ['types'],
   time: [],
+  snippets: [],
   observability: ['types'],
   config: BASE,
   'config.ts': [...BASE, 'config'],
@@ -105,4 +106,4 @@ LAYERS.broker = Object.keys(LAYERS).filter((layer) => !/^(cli|index)\b/.test(lay
 LAYERS['broker.ts'] = [...LAYERS.broker, 'broker']
 
 /** Layers that import no packages, not even Node's, so that they also run in a browser. */
-export const WITHOUT_PACKAGES = ['types', 'errors.ts', 'paxos', 'detector', 'trace']
+export const WITHOUT_PACKAGES = ['types', 'errors.ts', 'snippets', 'paxos', 'detector', 'trace']

@@ -1,0 +1,36 @@
+import { base64Of, decoded, given, KEY_VARIABLE, urlOf, type Call } from './call.ts'
+
+const LINE_MAX = 80
+/** Linux limits one argument to 128 KiB, and a character takes up to three bytes. */
+const ARGUMENT_MAX = 40_000
+/** A terminal would change or act on these characters when they are pasted. */
+const UNPRINTABLE = /[^\P{Cc}\n]/u
+
+/** A command for any POSIX shell that sends exactly the bytes of the call. */
+export function curlOf(call: Call): string {
+  const method = call.method.toUpperCase()
+  const body = call.body === undefined ? undefined : decoded(call.body)
+  const command = ['curl']
+  if (call.isStream === true) command.push('-N')
+  if (method !== (body === undefined ? 'GET' : 'POST')) command.push('-X', method)
+  const parts = [[...command, shellWord(urlOf(call))].join(' ')]
+  if (call.needsKey === true) parts.push(`-H "Authorization: Bearer $${KEY_VARIABLE}"`)
+  // curl drops a header that ends in a colon, and sends one that ends in a semicolon as empty.
+  for (const [name, value] of given(call.headers))
+    parts.push(`-H ${shellWord(value === '' ? `${name};` : `${name}: ${value}`)}`)
+  if (body === undefined) return joined(parts)
+  if (typeof body !== 'string' || body.length > ARGUMENT_MAX || UNPRINTABLE.test(body))
+    return `echo ${base64Of(body)} | base64 --decode |\n  ${joined([...parts, '--data-binary @-'])}`
+  // After -d, a leading @ would name a file.
+  return joined([...parts, `${body.startsWith('@') ? '--data-raw' : '-d'} ${shellWord(body)}`])
+}
+
+function joined(parts: readonly string[]): string {
+  const line = parts.join(' ')
+  return line.length <= LINE_MAX && !line.includes('\n') ? line : parts.join(' \\\n  ')
+}
+
+/** Quotes the text as one word of a shell command, unless it is safe as it is. */
+export function shellWord(text: string): string {
+  return /^[\w%+,./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
+}

@@ -1,0 +1,69 @@
+import type { Call, Scalar } from './call.ts'
+import { nameOf, type ApiParameter, type Operation } from './openapi.ts'
+import type { Parameter, Signature } from './signature.ts'
+
+/** Optional parameters that an example needs to show anything, or to show what the operation is for. */
+const QUERIES: Readonly<Record<string, Call['query']>> = {
+  produceRecord: { key: 'ada' },
+  readTopic: { from: 'earliest', limit: 10 },
+  readPage: { from: 'earliest', limit: 10 },
+  streamTopic: { from: 'earliest' },
+  followEvents: { from: 'earliest' },
+  subscribeTopic: { from: 'earliest' },
+  fetchNext: { mode: 'queue' },
+  fetchRecords: { mode: 'queue' },
+}
+const STREAMS = ['text/event-stream', 'application/x-ndjson']
+
+/** A call of the operation with the example values of the OpenAPI document. */
+export function exampleCall(operation: Operation, baseUrl: string): Call {
+  const { operationId, method, path, parameters = [], requestBody } = operation
+  const required = (place: string) =>
+    Object.fromEntries(
+      parameters
+        .filter((each) => each.in === place && each.required === true)
+        .map(({ name, schema }) => [name, schema.example as Scalar]),
+    )
+  const [type, content] = Object.entries(requestBody?.content ?? {})[0] ?? []
+  const example = content?.example ?? content?.schema?.example
+  return {
+    baseUrl,
+    method,
+    path,
+    params: required('path'),
+    query: { ...required('query'), ...QUERIES[operationId] },
+    // A record may have any type, and its example is text.
+    headers: { 'Content-Type': type === 'application/octet-stream' ? 'text/plain' : type },
+    body: typeof example === 'string' ? example : JSON.stringify(example),
+    isStream: STREAMS.includes(responseTypeOf(operation) ?? ''),
+  }
+}
+
+export function signatureOf(operation: Operation): Signature {
+  const { operationId, tags, parameters = [], requestBody } = operation
+  const typeName = nameOf(Object.values(requestBody?.content ?? {})[0]?.schema)
+  const responseType = responseTypeOf(operation)
+  return {
+    operationId,
+    tag: tags[0],
+    parameters: parameters.map((each) => ({
+      name: each.name,
+      in: each.in,
+      isRequired: each.required === true,
+      type: typeOf(each),
+    })),
+    ...(typeName === undefined ? {} : { body: { typeName, isRequired: requestBody?.required === true } }),
+    ...(responseType === undefined ? {} : { responseType }),
+  }
+}
+
+function responseTypeOf({ responses }: Operation): string | undefined {
+  const successes = Object.entries(responses).filter(([status]) => status.startsWith('2'))
+  return successes.flatMap(([, { content = {} }]) => Object.keys(content))[0]
+}
+
+function typeOf({ schema }: ApiParameter): Parameter['type'] {
+  if (schema.enum !== undefined) return 'enum'
+  if (schema.type === 'integer') return schema.format === 'int32' ? 'int32' : 'int64'
+  return schema.type === 'boolean' || schema.type === 'number' ? schema.type : 'string'
+}

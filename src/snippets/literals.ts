@@ -1,0 +1,45 @@
+const LINE_MAX = 64
+
+/** A string in double quotes, with escapes that all four languages read alike. */
+export function doubleQuoted(text: string, alsoEscaped = /[\u007f-\u009f\u2028\u2029\ufeff]/g): string {
+  return JSON.stringify(text).replaceAll(
+    alsoEscaped,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+}
+
+export function singleQuoted(text: string): string {
+  const inner = doubleQuoted(text).slice(1, -1)
+  return `'${inner.replaceAll(/\\.|'/g, (found) => (found === '\\"' ? '"' : found === "'" ? "\\'" : found))}'`
+}
+
+/** Lists the items on one line if they fit, else one per line. `pad` goes inside the brackets of a single line. */
+export function list(
+  open: string,
+  items: readonly string[],
+  close: string,
+  indent: string,
+  pad = '',
+): string {
+  if (items.length === 0) return open + close
+  const line = `${open}${pad}${items.join(', ')}${pad}${close}`
+  if (line.length <= LINE_MAX && !line.includes('\n')) return line
+  return `${open}\n${indented(items.map((item) => `${item},`).join('\n'), indent)}\n${close}`
+}
+
+export function indented(text: string, indent: string): string {
+  return text.replaceAll(/^(?=.)/gm, indent)
+}
+
+/** `if-match` and `ifMatch` both become `IfMatch`. */
+export function pascalCase(name: string): string {
+  return name.replaceAll(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase())
+}
+
+export function camelCase(name: string): string {
+  return pascalCase(name).replace(/^./, (letter) => letter.toLowerCase())
+}
+
+export function snakeCase(name: string): string {
+  return camelCase(name).replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+}

@@ -1,0 +1,70 @@
+import { decoded, given, headerOf, type Call } from './call.ts'
+
+/** Text, or bytes that are not UTF-8. */
+export type Data = string | Uint8Array
+
+/** What a call of `produceRecord` stores, in the terms of the clients. */
+export interface Produced {
+  readonly topic: string
+  readonly value: Data
+  readonly contentType: string
+  readonly key: Data | undefined
+  readonly partition: number | undefined
+  readonly headers: readonly (readonly [name: string, value: Data])[]
+  readonly idempotencyKey: string | undefined
+  readonly isAcksAll: boolean
+}
+
+/** A record of a batch or of an ingest. */
+export interface RecordInput {
+  readonly key?: string
+  readonly value?: unknown
+  readonly text?: string
+  readonly base64?: string
+}
+
+const HEADER_PREFIX = /^record-header-/i
+
+export function producedBy(call: Call): Produced {
+  const { key, keyBase64, partition, acks } = call.query ?? {}
+  const value = decoded(call.body ?? '')
+  const named = given(call.headers).filter(([name]) => HEADER_PREFIX.test(name))
+  const listed = [...(headerOf(call, 'record-headers-base64') ?? '').matchAll(/([^,\s=]+)=([^,\s]*)/g)]
+  return {
+    topic: topicOf(call),
+    value,
+    contentType: headerOf(call, 'content-type') ?? impliedType(value),
+    key: keyBase64 === undefined ? key?.toString() : decoded(bytesOf(String(keyBase64))),
+    partition: partition === undefined ? undefined : Number(partition),
+    headers: [
+      ...named.map(([name, text]) => [name.replace(HEADER_PREFIX, ''), text] as const),
+      ...listed.map(([, name = '', base64 = '']) => [name, decoded(bytesOf(base64))] as const),
+    ],
+    idempotencyKey: headerOf(call, 'idempotency-key'),
+    isAcksAll: acks === 'all',
+  }
+}
+
+/** The clients always send a content type. This one gives readers the same form as no type would. */
+function impliedType(value: Data): string {
+  if (typeof value !== 'string') return 'application/octet-stream'
+  try {
+    if (/^\s*[[{]/.test(value) && JSON.parse(value) !== undefined) return 'application/json'
+  } catch {
+    // It only looks like JSON.
+  }
+  return 'text/plain; charset=utf-8'
+}
+
+export function topicOf({ params }: Call): string {
+  return String(params?.topic)
+}
+
+/** Where a reading call starts. */
+export function startOf({ query }: Call): string {
+  return String(query?.from ?? 'earliest')
+}
+
+export function bytesOf(base64: string): Uint8Array {
+  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))
+}
