@@ -3,6 +3,7 @@
 // run this folder, and the packages contain it.
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
+import { bundleConsole } from './console/bundle.mjs'
 
 const OUT = 'dist/synod'
 /** The compiled libraries that go into the folder. A broker syncs folders, which Windows does not allow. */
@@ -32,7 +33,7 @@ const nativeLibraries = {
   },
 }
 
-const { metafile } = await build({
+const brokerBuild = build({
   entryPoints: ['src/cli/main.ts', 'src/storage/leveldb/journal-reading.ts'],
   entryNames: '[name]',
   outbase: '.',
@@ -52,8 +53,9 @@ const { metafile } = await build({
   },
   logLevel: 'warning',
 })
+const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console`)])
 // The packages list the licences of these files.
-writeFileSync('dist/bundled.json', JSON.stringify(Object.keys(metafile.inputs)))
+writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
 
 // Removed first, because overwriting a binary would crash the brokers that have loaded it.
 rmSync(`${OUT}/native`, { recursive: true, force: true })

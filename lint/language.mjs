@@ -35,6 +35,7 @@ const EVERYTHING = [
   'CHANGELOG.md',
   'docs',
   'src',
+  'console',
   'test',
   'bench',
   'packaging',
@@ -43,7 +44,7 @@ const EVERYTHING = [
 const NOT_OURS = /^(?:node_modules|generated|dist|target|build|\..*)$/
 
 function filesOf(path) {
-  if (!statSync(path).isDirectory()) return /\.(?:ts|md|txt|py|go|java)$/.test(path) ? [path] : []
+  if (!statSync(path).isDirectory()) return /\.(?:tsx?|css|md|txt|py|go|java)$/.test(path) ? [path] : []
   return readdirSync(path).flatMap((name) => (NOT_OURS.test(name) ? [] : filesOf(join(path, name))))
 }
 

@@ -22,6 +22,7 @@ const GATEWAY_ENDPOINTS = [
   'gateway/groups',
   'gateway/access',
   'gateway/ws',
+  'gateway/console',
 ]
 const HOST = [...BASE, 'observability', 'paxos', 'storage', 'partition/errors.ts']
 
@@ -101,8 +102,34 @@ export const LAYERS = {
   'index.ts': [...BASE, 'config.ts', 'broker.ts'],
 }
 
+// The console runs in a browser. Its screens build on its shared folders, and on pure parts of the broker.
+const inConsole = (...parts) => parts.map((part) => `../console/${part}`)
+const CONSOLE_BASE = [
+  'types',
+  'snippets',
+  'access/requirements.ts',
+  'gateway/console/served.ts',
+  '../clients/typescript/src/generated',
+  '../clients/typescript/src/problem.ts',
+]
+const SCREEN = [...CONSOLE_BASE, 'trace', ...inConsole('api', 'ui', 'worker/protocol.ts')]
+Object.assign(LAYERS, {
+  '../console/worker': [...CONSOLE_BASE, ...inConsole('api/types.ts', 'records')],
+  '../console/api': [...CONSOLE_BASE, ...inConsole('worker')],
+  '../console/ui': [...CONSOLE_BASE, ...inConsole('api')],
+  '../console/diagram': SCREEN,
+  '../console/learn': [...SCREEN, 'paxos', 'detector', ...inConsole('diagram')],
+  '../console/partition': [...SCREEN, ...inConsole('diagram')],
+  '../console/overview': SCREEN,
+  '../console/brokers': SCREEN,
+  '../console/groups': SCREEN,
+  '../console/records': SCREEN,
+  '../console/topics': [...SCREEN, ...inConsole('records', 'groups')],
+  '../console': CONSOLE_BASE,
+})
+
 // The broker assembles all parts, so it may import everything except its own callers.
-LAYERS.broker = Object.keys(LAYERS).filter((layer) => !/^(cli|index)\b/.test(layer))
+LAYERS.broker = Object.keys(LAYERS).filter((layer) => !/^(?:cli\b|index\b|\.\.)/.test(layer))
 LAYERS['broker.ts'] = [...LAYERS.broker, 'broker']
 
 /** Layers that import no packages, not even Node's, so that they also run in a browser. */

@@ -250,6 +250,7 @@ class Broker implements RunningBroker {
     return new Gateway(this.#composition.ports, {
       autoCreateTopics,
       autoCreateGroups,
+      console: this.#config.console,
       allowedOrigins,
       anyOriginTopics,
       trustedProxies: this.#config.trustedProxies,

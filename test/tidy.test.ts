@@ -16,9 +16,16 @@ function filesBelow(folder: string, ending: string): string[] {
 }
 
 const sources = filesBelow('src', '.ts')
-const modules = [...sources, ...filesBelow('test', '.ts'), ...filesBelow('bench', '.ts')]
+const modules = [
+  ...sources,
+  ...filesBelow('test', '.ts'),
+  ...filesBelow('bench', '.ts'),
+  ...['.ts', '.tsx'].flatMap((ending) => filesBelow('console', ending)),
+]
 const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md'].concat(
-  ['docs', 'src', 'test', 'bench', 'openapi', 'packaging'].flatMap((folder) => filesBelow(folder, '.md')),
+  ['docs', 'src', 'console', 'test', 'bench', 'openapi', 'packaging'].flatMap((folder) =>
+    filesBelow(folder, '.md'),
+  ),
   ['', ...readdirSync('clients')]
     .map((name) => join('clients', name, 'README.md'))
     .filter((path) => existsSync(path)),

@@ -41,13 +41,21 @@ export function permits(grants: readonly Grant[], requirement: Requirement, targ
  * Errors: 'unauthenticated' for an anonymous caller, otherwise 'forbidden'. Both list the missing grants in `scope`.
  */
 export function authorize(principal: Principal, requirement: Requirement, target: Target = {}): void {
-  if (permits(principal.grants, requirement, target)) return
+  if (!permits(principal.grants, requirement, target))
+    throw refusal(principal, missingGrants(principal.grants, requirement, target))
+}
+
+/** The narrowest grants that would meet the requirement. Empty if it is met. */
+export function missingGrants(
+  grants: readonly Grant[],
+  requirement: Requirement,
+  target: Target = {},
+): Grant[] {
+  if (permits(grants, requirement, target)) return []
   const rights: readonly Right[] = REQUIREMENTS[requirement][0]
-  const missing = rights.filter((right) => !may(principal.grants, right, nameFor(right, target)))
-  throw refusal(
-    principal,
-    missing.map((right) => grantOf(right, target)),
-  )
+  return rights
+    .filter((right) => !may(grants, right, nameFor(right, target)))
+    .map((right) => grantOf(right, target))
 }
 
 /** Errors: 'unauthenticated', unless the caller has credentials or the cluster is open. */

@@ -110,6 +110,12 @@ export const SCHEMA = z.strictObject({
     .max(256)
     .default(16)
     .describe('How many shards store the consumer groups. Read once, when the first group is created.'),
+  console: z
+    .enum(['on', 'read-only', 'off'])
+    .default('on')
+    .describe(
+      "Whether the broker serves /console/. With 'read-only', it rejects changes from the cluster's pages.",
+    ),
   allowedOrigins: z
     .array(z.string())
     .max(100)

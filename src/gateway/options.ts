@@ -15,6 +15,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   autoCreateTopics: false,
   /** Consuming with an unknown group creates it with default settings. */
   autoCreateGroups: true,
+  /** With `read-only`, the broker rejects changes that come from the cluster's own pages. */
+  console: 'on' as 'on' | 'read-only' | 'off',
   /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   allowedOrigins: [] as readonly string[],
   /** Topics that any web page may produce to and read, including pages opened from a file. */

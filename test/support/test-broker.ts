@@ -205,6 +205,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     failureDomain: '',
     autoCreateTopics: false,
     autoCreateGroups: true,
+    console: 'on',
     allowedOrigins: [],
     anyOriginTopics: [],
     trustedProxies: [],

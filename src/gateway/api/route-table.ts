@@ -16,9 +16,10 @@ interface PathEntry {
   readonly routes: Map<string, Omit<Match, 'params'>>
 }
 
-/** Finds the endpoint for a method and path. */
+/** Finds the endpoint for a method and path. A route that ends in `/*` takes all paths below it that no other route has. */
 export class RouteTable {
   readonly #byLength = new Map<number, PathEntry[]>()
+  readonly #subtrees: PathEntry[] = []
 
   constructor(endpoints: readonly Endpoint[]) {
     for (const endpoint of endpoints) this.#add(endpoint)
@@ -39,7 +40,7 @@ export class RouteTable {
       })
     }
     const params: string[] = []
-    for (let index = 0; index < segments.length; index++)
+    for (let index = 0; index < entry.segments.length; index++)
       if (entry.segments[index] === undefined) params.push(decode(segments[index]!))
     return { endpoint: route.endpoint, queryNames: route.queryNames, params }
   }
@@ -51,14 +52,22 @@ export class RouteTable {
   }
 
   #find(segments: readonly string[]): PathEntry | undefined {
-    return this.#byLength.get(segments.length)?.find((entry) => isAt(entry, segments))
+    return (
+      this.#byLength.get(segments.length)?.find((entry) => isAt(entry, segments)) ??
+      this.#subtrees.find(
+        (entry) =>
+          isAt(entry, segments.slice(0, entry.segments.length)) && segments.length > entry.segments.length,
+      )
+    )
   }
 
   #add(endpoint: Endpoint): void {
     const { path, method, request } = endpoint.route
     const segments = path.split('/').map((segment) => (segment.startsWith('{') ? undefined : segment))
-    const entries = this.#byLength.get(segments.length) ?? []
-    this.#byLength.set(segments.length, entries)
+    const isSubtree = segments.at(-1) === '*'
+    if (isSubtree) segments.pop()
+    else if (!this.#byLength.has(segments.length)) this.#byLength.set(segments.length, [])
+    const entries = isSubtree ? this.#subtrees : this.#byLength.get(segments.length)!
     const shape = segments.map((segment) => segment ?? '{}').join('/')
     let entry = entries.find((known) => known.segments.map((segment) => segment ?? '{}').join('/') === shape)
     if (entry === undefined) entries.push((entry = { segments, routes: new Map() }))

@@ -12,6 +12,7 @@ import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
 import { GROUP_ENDPOINTS } from '../groups/groups.ts'
 import { PARKED_ENDPOINTS } from '../groups/parked.ts'
 import { SEEK_ENDPOINT } from '../groups/seek.ts'
@@ -93,6 +94,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => c.json((asyncapi ??= { ...asyncapiDocument() }), 200),
   }),
+  ...CONSOLE_ENDPOINTS,
   ...pageEndpoints(() => openapiDocument(ENDPOINTS)),
 ]
 

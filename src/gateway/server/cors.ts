@@ -37,6 +37,8 @@ const PREFLIGHT_SECONDS = 600
 const HEADER_LIST = /^[\w!#$%&'*+.^`|~, -]{1,2048}$/
 /** The paths that `anyOriginTopics` allows: producing and reading, but no administration. */
 const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?(.*)|$)/s
+/** These requests change nothing in the cluster. */
+const CREDENTIALS_PATH = /^\/v1\/(?:login|logout|tokens|tickets)$/
 /** A client can invent any number of origins, so only this many are logged per hour. */
 const WARNINGS_MAX = 100
 const HOUR_MS = 3_600_000
@@ -63,6 +65,15 @@ export class OriginGuard {
     this.checkOrigin(request)
     response.setHeader('Access-Control-Allow-Origin', origin)
     response.setHeader('Access-Control-Expose-Headers', EXPOSED)
+    if (this.#gateway.options.console === 'read-only') this.#rejectChangeFromOwnPage(request, origin)
+  }
+
+  #rejectChangeFromOwnPage({ method = '', url = '', headers }: IncomingMessage, origin: string): void {
+    if (['GET', 'HEAD', 'OPTIONS'].includes(method) || CREDENTIALS_PATH.test(url)) return
+    if (!isOriginAllowed(origin, headers.host, { ...this.#rules(), allowed: [] })) return
+    throw new SynodError('origin-not-allowed', 'The console of this broker is read-only.', {
+      hint: 'Make the change with curl or the synod command, or start the broker with --console on.',
+    })
   }
 
   /** Errors: 'origin-not-allowed'. */
@@ -103,8 +114,12 @@ export class OriginGuard {
 
   #rules(): OriginRules {
     const { cluster } = this.#gateway.ports
-    const self = cluster.brokers().find((broker) => broker.id === cluster.broker)
-    return { allowed: this.#gateway.options.allowedOrigins, publicUrl: self?.publicUrl }
+    const brokers = cluster.brokers()
+    return {
+      allowed: this.#gateway.options.allowedOrigins,
+      publicUrl: brokers.find((broker) => broker.id === cluster.broker)?.publicUrl,
+      memberUrls: brokers.map((broker) => broker.publicUrl),
+    }
   }
 
   #reject(facts: Readonly<Record<string, string>>, detail: string, hint: string): never {
@@ -146,16 +161,20 @@ export interface OriginRules {
   readonly allowed: readonly string[]
   /** Where clients reach this broker, if known. */
   readonly publicUrl: string | undefined
+  /** The public URLs of all brokers. A console continues here when the broker that served it fails. */
+  readonly memberUrls?: readonly string[]
 }
 
 /**
- * An origin is allowed if it is listed or is this server itself. Because of DNS rebinding, only an IP address,
+ * An origin is allowed if it is listed, a member of the cluster, or this server itself. Because of DNS rebinding, only an IP address,
  * localhost or the host of the public URL counts as this server.
  */
 export function isOriginAllowed(origin: string, host: string | undefined, rules: OriginRules): boolean {
   if (rules.allowed.includes(origin)) return true
   const url = originUrl(origin)
   if (url === undefined) return false
+  if (rules.memberUrls?.some((member) => URL.canParse(member) && new URL(member).origin === origin))
+    return true
   const name = url.hostname.replace(/^\[|\]$/g, '')
   if (rules.allowed.includes('loopback') && isLocalhost(name)) return true
   if (host === undefined || url.host !== withoutDefaultPort(host, url.protocol)) return false

@@ -1,0 +1,69 @@
+import { signal } from '@preact/signals'
+import createClient from 'openapi-fetch'
+import type { paths } from '../../clients/typescript/src/generated/schema.ts'
+import { isUnreachable, problemOf, SynodProblem } from '../../clients/typescript/src/problem.ts'
+import { currentBroker, findBroker, HOME, isOffline } from './connection.ts'
+import type { Problem } from './types.ts'
+
+/** Longer than a broker needs to report that the outcome of a write is unknown. */
+const TIMEOUT_MS = 10_000
+
+/** Stands in for the login cookie at other brokers. It exists only in memory. */
+export const token = signal<string | undefined>(undefined)
+/** Counts the responses that asked for credentials, which may mean that the login has ended. */
+export const rejections = signal(0)
+
+/** Every operation of the API, typed. A call that fails throws; `problemIn` explains the error. */
+export const api = createClient<paths>({ baseUrl: location.origin, fetch: send })
+
+/** The body of a response: `await body(api.GET('/v1/brokers'))`. */
+export async function body<Data>(call: Promise<{ data?: Data }>): Promise<Data> {
+  return (await call).data as Data
+}
+
+/** Sends a request to the current broker. If that is gone, a request that is safe to repeat goes to the next one. */
+export async function send(request: Request): Promise<Response> {
+  const { method, headers, signal: caller } = request
+  const path = request.url.slice(location.origin.length)
+  const content = method === 'GET' || method === 'HEAD' ? null : await request.arrayBuffer()
+  for (let mayRepeat = content === null || headers.has('Idempotency-Key'); ; mayRepeat = false) {
+    const broker = currentBroker.peek()
+    const all = new Headers(headers)
+    if (broker !== HOME && token.peek() !== undefined) all.set('Authorization', `Bearer ${token.peek()}`)
+    const abort = AbortSignal.any([caller, AbortSignal.timeout(TIMEOUT_MS)])
+    const init = { method, headers: all, body: content, signal: abort }
+    const response = await fetch(broker.url + path, init).catch(() => caller.throwIfAborted())
+    if (response?.ok === true) return response
+    const error = response ? await problemOf(response) : noResponse(broker.id, content !== null)
+    if (error.problem.status === 401 && !headers.has('Authorization')) rejections.value++
+    if (!isUnreachable(error as unknown) && error.code !== 'draining') throw error
+    await findBroker()
+    if (!mayRepeat || isOffline.peek()) throw error
+  }
+}
+
+function noResponse(broker: string, isChange: boolean): SynodProblem {
+  return new SynodProblem({
+    ...problemIn(''),
+    code: 'unexpected-answer',
+    title: `Broker ${broker} did not respond`,
+    hint: 'Check that the brokers are running, and that this browser can reach them.',
+    retryable: true,
+    sideEffects: isChange ? 'possible' : 'none',
+  })
+}
+
+/** Describes any error as a problem. */
+export function problemIn(error: unknown): Problem {
+  if (error instanceof SynodProblem) return error.problem
+  return {
+    code: 'internal',
+    status: 0,
+    title: 'The console has failed',
+    detail: String(error),
+    hint: 'Reload the page.',
+    retryable: false,
+    sideEffects: 'none',
+    requestId: '',
+  }
+}

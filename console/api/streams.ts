@@ -1,0 +1,56 @@
+import { effect } from '@preact/signals'
+import type { FromWorker, ToWorker } from '../worker/protocol.ts'
+import type { StreamKinds } from '../worker/streams.ts'
+import { callerId, needsLogin } from './caller.ts'
+import { token } from './client.ts'
+import { currentBroker, findBroker, HOME, isVisible } from './connection.ts'
+
+/** The build fills this in. */
+declare const WORKER_URL: string
+declare const trustedTypes:
+  { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } } | undefined
+
+/** The Content Security Policy accepts a script's URL only from a Trusted Types policy. */
+const policy =
+  typeof trustedTypes === 'undefined'
+    ? undefined
+    : trustedTypes.createPolicy('worker', { createScriptURL: () => WORKER_URL })
+const worker = new Worker(policy?.createScriptURL('') ?? WORKER_URL)
+const post = (message: ToWorker): void => worker.postMessage(message)
+const listeners = new Map<string, (update: never) => void>()
+let streamCount = 0
+
+worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
+  if (data.type === 'update') listeners.get(data.sid)?.(data.update as never)
+  else void findBroker()
+}
+
+effect(() => {
+  const broker = currentBroker.value
+  const isWanted = isVisible.value && callerId.value !== undefined && !needsLogin.value
+  const target = { url: broker.url, caller: callerId.value, token: broker === HOME ? undefined : token.value }
+  post({ type: 'connect', target: isWanted ? target : undefined })
+})
+
+export interface StreamHandle<Command> {
+  send(command: Command): void
+  close(): void
+}
+
+/** Runs a stream in the worker. It continues across brokers, and pauses while the page is hidden. */
+export function openStream<Kind extends keyof StreamKinds>(
+  kind: Kind,
+  request: StreamKinds[Kind]['request'],
+  onUpdate: (update: StreamKinds[Kind]['update']) => void,
+): StreamHandle<StreamKinds[Kind]['command']> {
+  const sid = `s${++streamCount}`
+  listeners.set(sid, onUpdate)
+  post({ type: 'open', sid, kind, request })
+  return {
+    send: (command) => post({ type: 'command', sid, command }),
+    close() {
+      listeners.delete(sid)
+      post({ type: 'close', sid })
+    },
+  }
+}

@@ -1,0 +1,70 @@
+// Builds the files that brokers serve below /console/. Each is stored gzipped, and its name contains its hash.
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { build } from 'esbuild'
+
+const GZIP_BYTES_MAX = 150_000
+
+const OPTIONS = {
+  bundle: true,
+  minify: true,
+  target: ['es2023', 'chrome123', 'firefox120', 'safari17.5'],
+  outdir: 'console',
+  entryNames: '[name]-[hash]',
+  chunkNames: 'chunk-[hash]',
+  charset: 'utf8',
+  write: false,
+  metafile: true,
+  logLevel: 'warning',
+}
+
+/** Writes the console into `folder`, and returns the paths of its sources. */
+export async function bundleConsole(folder) {
+  // These come first, because the page needs the name of the worker.
+  const parts = await build({
+    ...OPTIONS,
+    entryPoints: ['worker/worker.ts', 'shell/theme.ts', 'style/style.css', 'style/logo.svg'].map(
+      (path) => `console/${path}`,
+    ),
+    loader: { '.svg': 'copy' },
+  })
+  const page = await build({
+    ...OPTIONS,
+    entryPoints: ['console/main.tsx'],
+    format: 'esm',
+    splitting: true,
+    define: { WORKER_URL: JSON.stringify(urlOf(parts, 'worker')) },
+  })
+
+  const files = new Map(
+    [...parts.outputFiles, ...page.outputFiles].map(({ path, contents }) => [
+      basename(path),
+      gzipSync(contents),
+    ]),
+  )
+  const total = [...files.values()].reduce((sum, { length }) => sum + length, 0)
+  if (total > GZIP_BYTES_MAX)
+    throw new Error(`The console has ${total} bytes gzipped, and the limit is ${GZIP_BYTES_MAX}.`)
+  const index = readFileSync('console/index.html', 'utf8')
+    .replace('<!-- preloads -->', preloadsOf(page, 'main'))
+    .replaceAll(/\{(main|theme|style|logo)\}/g, (_, name) => urlOf(name === 'main' ? page : parts, name))
+  files.set('index.html', gzipSync(index))
+
+  rmSync(folder, { recursive: true, force: true })
+  mkdirSync(folder, { recursive: true })
+  for (const [name, bytes] of files) writeFileSync(join(folder, `${name}.gz`), bytes)
+  return [parts, page].flatMap(({ metafile }) => Object.keys(metafile.inputs))
+}
+
+function urlOf({ metafile }, entry) {
+  return `/${Object.keys(metafile.outputs).find((path) => path.startsWith(`console/${entry}-`))}`
+}
+
+/** Without these links, the browser would learn of an entry's chunks only after loading it. */
+function preloadsOf(result, entry) {
+  return result.metafile.outputs[urlOf(result, entry).slice(1)].imports
+    .filter(({ kind }) => kind === 'import-statement')
+    .map(({ path }) => `<link rel="modulepreload" href="/${path}" />`)
+    .join('')
+}

@@ -1,0 +1,83 @@
+import { signal } from '@preact/signals'
+import type { ComponentType } from 'preact'
+import { useEffect, useErrorBoundary } from 'preact/hooks'
+import { needsLogin } from '../api/caller.ts'
+import { problemIn } from '../api/client.ts'
+import { currentBroker, HOME, isOffline } from '../api/connection.ts'
+import '../api/streams.ts'
+import { PageHead } from '../ui/layout.tsx'
+import { ROOT } from '../ui/links.ts'
+import { path, type ScreenProps } from '../ui/router.ts'
+import { ProblemNote, Waiting } from '../ui/states.tsx'
+import { LoginScreen } from './account.tsx'
+import { Header } from './header.tsx'
+import { SCREENS, type Screen } from './screens.ts'
+
+const components = signal<ReadonlyMap<Screen, ComponentType<ScreenProps>>>(new Map())
+
+export function App() {
+  return (
+    <>
+      <Header />
+      <main tabIndex={-1}>
+        <ConnectionLine />
+        <CurrentScreen key={path.value} />
+      </main>
+    </>
+  )
+}
+
+function ConnectionLine() {
+  return (
+    <div class="connection" role="status">
+      {isOffline.value ? (
+        <p class="lost">No broker responds. The page shows its last data, and keeps trying.</p>
+      ) : (
+        currentBroker.value !== HOME && (
+          <p>
+            Broker {HOME.id} does not respond. This page continues with broker {currentBroker.value.id}.
+          </p>
+        )
+      )}
+    </div>
+  )
+}
+
+function CurrentScreen() {
+  const [error] = useErrorBoundary() as [unknown, unknown]
+  const rest = path.value.slice(ROOT.length).replace(/\/$/, '')
+  const screen = SCREENS.find((each) => each.path.test(rest))
+  // The other screens follow at once, because they could not be loaded after the serving broker has died.
+  useEffect(() => void load(screen).then(() => SCREENS.map(load)), [])
+  if (error !== undefined) return <ProblemNote problem={problemIn(error)} />
+  if (screen === undefined)
+    return <PageHead title="There is no such page" lead={<a href={ROOT}>Go to the overview</a>} />
+  if (needsLogin.value && screen.isStandalone !== true) return <LoginScreen />
+  const Component = components.value.get(screen)
+  const params =
+    screen.path
+      .exec(rest)
+      ?.slice(1)
+      .map((part: string | undefined) => decodeURIComponent(part ?? '')) ?? []
+  return Component === undefined ? <Waiting /> : <Component params={params} />
+}
+
+async function load(screen: Screen | undefined): Promise<void> {
+  if (screen === undefined || components.peek().has(screen)) return
+  const component = await screen.load().catch(() => NotLoaded)
+  components.value = new Map([...components.peek(), [screen, component]])
+}
+
+function NotLoaded() {
+  const { id, url } = currentBroker.value
+  return (
+    <PageHead
+      title="This page could not be loaded"
+      lead={
+        <a href={url + path.value} target="_self">
+          Load it from broker {id}
+        </a>
+      }
+    />
+  )
+}

@@ -1,0 +1,65 @@
+import { api, body } from '../api/client.ts'
+import { SERVED } from '../api/served.ts'
+import { brokerLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
+import { SECTIONS } from './sections.ts'
+
+const PER_KIND_MAX = 6
+
+export interface Match {
+  readonly kind: string
+  readonly title: string
+  readonly detail?: string | undefined
+  readonly href: string
+}
+
+type Source = (text: string, signal: AbortSignal) => readonly Match[] | Promise<readonly Match[]>
+
+const has = (name: string, text: string): boolean => name.toLowerCase().includes(text.toLowerCase())
+
+/** In the order of their results. */
+const SOURCES: readonly Source[] = [
+  (text) => {
+    const [, topic, partition, offset] =
+      /^([\w.-]+)\/(\d+)(?:\/(\d+))?$/.exec(text.replaceAll(/[ ,]/g, '')) ?? []
+    if (topic === undefined || partition === undefined) return []
+    return offset === undefined
+      ? [{ kind: 'Partition', title: text, href: partitionLink(topic, Number(partition)) }]
+      : [{ kind: 'Record', title: text, href: recordLink(topic, partition, offset) }]
+  },
+  async (text, signal) => {
+    const { items } = await body(api.GET('/v1/topics', { params: { query: { limit: 1_000 } }, signal }))
+    return items
+      .filter(({ name }) => has(name, text))
+      .map(({ name }) => ({ kind: 'Topic', title: name, href: topicLink(name) }))
+  },
+  async (text, signal) => {
+    if (text === '') return []
+    const { items } = await body(api.GET('/v1/groups', { params: { query: { limit: 1_000 } }, signal }))
+    return items
+      .filter(({ name }) => has(name, text))
+      .map(({ name, topic }) => ({
+        kind: 'Consumer group',
+        title: name,
+        detail: `reads ${topic}`,
+        href: groupLink(topic, name),
+      }))
+  },
+  (text) =>
+    SERVED.brokers
+      .filter(({ id }) => text !== '' && has(`broker ${id}`, text))
+      .map(({ id, url }) => ({ kind: 'Broker', title: `Broker ${id}`, detail: url, href: brokerLink(id) })),
+  (text) =>
+    SECTIONS.filter(({ name }) => has(name, text)).map(({ name, href }) => ({
+      kind: 'Page',
+      title: name,
+      href,
+    })),
+]
+
+/** A source that fails, for example for lack of a grant, has no matches. */
+export async function search(text: string, signal: AbortSignal): Promise<Match[]> {
+  const results = await Promise.allSettled(SOURCES.map(async (source) => source(text, signal)))
+  return results.flatMap((result) =>
+    result.status === 'fulfilled' ? result.value.slice(0, PER_KIND_MAX) : [],
+  )
+}

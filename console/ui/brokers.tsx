@@ -1,0 +1,63 @@
+import { SERVED } from '../api/served.ts'
+import { partitionLink } from './links.ts'
+
+const HUES = 5
+const CELLS_MAX = 24
+
+/** The class that sets `--hue` and `--on-hue`. With more than five brokers, hues would mean nothing, so all are neutral. */
+export function hueOf(
+  broker: string | number | undefined,
+  brokers: readonly (string | number)[] = SERVED.brokers.map(({ id }) => id),
+): string {
+  return `hue-${brokers.length > HUES ? 0 : brokers.map(String).indexOf(String(broker)) + 1}`
+}
+
+interface BrokerMarkProps {
+  broker: string | number
+  isDown?: boolean
+  isLarge?: boolean
+  /** Overrides the hue, for brokers that are not those of this cluster. */
+  hue?: string
+}
+
+export function BrokerMark({
+  broker,
+  isDown = false,
+  isLarge = false,
+  hue = hueOf(broker),
+}: BrokerMarkProps) {
+  return (
+    <span
+      class={`broker-mark ${hue}${isDown ? ' down' : ''}${isLarge ? ' large' : ''}`}
+      role="img"
+      aria-label={`Broker ${broker}${isDown ? ', down' : ''}`}
+    >
+      {broker}
+    </span>
+  )
+}
+
+interface LeaderCellsProps {
+  topic: string
+  /** By partition. */
+  leaders: readonly (string | null | undefined)[]
+  isMoved?: (partition: number) => boolean
+}
+
+/** One cell per partition, which shows its leader and links to it. */
+export function LeaderCells({ topic, leaders, isMoved }: LeaderCellsProps) {
+  return (
+    <div class="leader-cells">
+      {leaders.slice(0, CELLS_MAX).map((leader, partition) => {
+        const label = `Partition ${partition}: ${leader ? `broker ${leader} leads` : 'no leader'}`
+        const look = `${leader ? hueOf(leader) : 'leaderless'}${isMoved?.(partition) === true ? ' moved' : ''}`
+        return (
+          <a class={`cell ${look}`} href={partitionLink(topic, partition)} title={label} aria-label={label}>
+            {leader}
+          </a>
+        )
+      })}
+      {leaders.length > CELLS_MAX && <span class="small faint">+{leaders.length - CELLS_MAX}</span>}
+    </div>
+  )
+}

@@ -1,0 +1,139 @@
+import type { ComponentChildren, ComponentProps } from 'preact'
+import { useState } from 'preact/hooks'
+import { whyRefused, type Need } from '../api/caller.ts'
+import { Icon, type IconName } from './icon.tsx'
+import { language } from './preferences.ts'
+
+const COPIED_MS = 1_500
+
+type ButtonProps = Omit<ComponentProps<'button'>, 'class'> & {
+  /** Any of `primary`, `danger`, `small` and `plain`. */
+  look?: string
+  /** Marks a button that changes the cluster. Without the right, the button is off and says why. */
+  needs?: Need | undefined
+}
+
+export function Button({ look = '', needs, ...rest }: ButtonProps) {
+  const [isExplained, setExplained] = useState(false)
+  const refusal = needs && whyRefused(...needs)
+  if (refusal === undefined) return <button type="button" class={`button ${look}`} {...rest} />
+  // Unlike a disabled button, this one can be focused and tapped, so every user can get the reason.
+  return (
+    <>
+      <button
+        {...rest}
+        type="button"
+        class={`button ${look}`}
+        aria-disabled="true"
+        title={refusal}
+        onClick={() => setExplained(true)}
+      />
+      {isExplained && (
+        <span class="refusal" role="alert">
+          {refusal}
+        </span>
+      )}
+    </>
+  )
+}
+
+/** The Clipboard API exists only on HTTPS and on localhost. */
+export async function copyText(text: string): Promise<void> {
+  if (isSecureContext) return navigator.clipboard.writeText(text)
+  const fill = (event: ClipboardEvent): void => {
+    event.clipboardData?.setData('text/plain', text)
+    event.preventDefault()
+  }
+  document.addEventListener('copy', fill, { once: true })
+  document.execCommand('copy')
+}
+
+interface CopyButtonProps {
+  text: string | (() => string | Promise<string>)
+  label?: string
+  icon?: IconName
+  look?: string
+}
+
+export function CopyButton({ text, label = 'Copy', icon = 'copy', look = 'small' }: CopyButtonProps) {
+  const [isCopied, setCopied] = useState(false)
+  const copy = async (): Promise<void> => {
+    await copyText(typeof text === 'string' ? text : await text())
+    setCopied(true)
+    setTimeout(() => setCopied(false), COPIED_MS)
+  }
+  return (
+    <Button look={look} onClick={() => void copy()}>
+      <Icon name={isCopied ? 'check' : icon} size={14} />
+      {label}
+      <span class="visually-hidden" role="status">
+        {isCopied && 'Copied'}
+      </span>
+    </Button>
+  )
+}
+
+interface SegmentedProps<Value> {
+  label: string
+  options: readonly (readonly [value: Value, text: ComponentChildren])[]
+  value: Value
+  onChange: (value: Value) => void
+}
+
+export function Segmented<Value>({ label, options, value, onChange }: SegmentedProps<Value>) {
+  return (
+    <div class="segmented" role="group" aria-label={label}>
+      {options.map(([option, text]) => (
+        <button type="button" aria-pressed={option === value} onClick={() => onChange(option)}>
+          {text}
+        </button>
+      ))}
+    </div>
+  )
+}
+
+/** A label around one control, such as `<input class="input" />`. */
+export function Field({
+  label,
+  hint,
+  children,
+}: {
+  label: string
+  hint?: string
+  children: ComponentChildren
+}) {
+  return (
+    <label class="field">
+      <span>
+        {label} <small>{hint}</small>
+      </span>
+      {children}
+    </label>
+  )
+}
+
+/** A command to copy. With one text per language, the user's choice applies everywhere. */
+export function CodeLine({ code }: { code: string | Readonly<Record<string, string>> }) {
+  if (typeof code === 'string')
+    return (
+      <div class="code-line">
+        <pre>{code}</pre>
+        <CopyButton text={code} />
+      </div>
+    )
+  const names = Object.keys(code)
+  const chosen = names.find((name) => name === language.value) ?? names[0] ?? ''
+  return (
+    <div class="stack">
+      <div>
+        <Segmented
+          label="Language"
+          options={names.map((name) => [name, name])}
+          value={chosen}
+          onChange={(name) => (language.value = name)}
+        />
+      </div>
+      <CodeLine code={code[chosen] ?? ''} />
+    </div>
+  )
+}

@@ -1,0 +1,99 @@
+import type { ComponentChildren } from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useAction } from '../api/hooks.ts'
+import { Button, CodeLine, Field } from './controls.tsx'
+import { ProblemNote } from './states.tsx'
+
+interface DialogProps {
+  label: string
+  class?: string
+  onClose: () => void
+  children: ComponentChildren
+}
+
+/** A modal dialog, open while it is rendered. Escape and a click outside call `onClose`. */
+export function Dialog({ label, onClose, ...rest }: DialogProps) {
+  const ref = useRef<HTMLDialogElement>(null)
+  useLayoutEffect(() => {
+    const opener = document.activeElement as HTMLElement | null
+    const dialog = ref.current
+    dialog?.showModal()
+    return () => {
+      dialog?.close()
+      opener?.focus()
+    }
+  }, [])
+  const closeIfOutside = ({ target, clientX: x, clientY: y }: MouseEvent): void => {
+    const box = ref.current?.getBoundingClientRect()
+    if (target === ref.current && box && (x < box.left || x > box.right || y < box.top || y > box.bottom))
+      onClose()
+  }
+  return <dialog ref={ref} aria-label={label} onCancel={onClose} onMouseDown={closeIfOutside} {...rest} />
+}
+
+interface ConfirmProps {
+  title: string
+  /** Says what will happen, and may hold fields. */
+  children: ComponentChildren
+  /** The text of the button. */
+  verb: string
+  /** The same change as a command. */
+  command?: string | undefined
+  /** For a change that cannot be undone: the user must type this name. */
+  name?: string | undefined
+  isInvalid?: boolean
+  /** The dialog closes when this succeeds, and otherwise shows the problem. */
+  act: () => Promise<unknown>
+  onClose: () => void
+}
+
+/** Shows a change before it is sent. */
+export function Confirm({
+  title,
+  children,
+  verb,
+  command,
+  name,
+  isInvalid = false,
+  act,
+  onClose,
+}: ConfirmProps) {
+  const [typed, setTyped] = useState('')
+  const action = useAction(() => act().then(onClose))
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    action.run()
+  }
+  return (
+    <Dialog label={title} onClose={onClose}>
+      <form class="stack" onSubmit={submit}>
+        <h2>{title}</h2>
+        {children}
+        {name !== undefined && (
+          <Field label={`Type ${name} to confirm`}>
+            <input
+              class="input mono"
+              autofocus
+              autocomplete="off"
+              value={typed}
+              onInput={(event) => setTyped(event.currentTarget.value)}
+            />
+          </Field>
+        )}
+        {command !== undefined && <CodeLine code={command} />}
+        <ProblemNote problem={action.problem} isChange />
+        <div class="row">
+          <Button
+            type="submit"
+            look={name === undefined ? 'primary' : 'primary danger'}
+            disabled={isInvalid || typed !== (name ?? '')}
+            aria-disabled={action.isRunning}
+          >
+            {verb}
+          </Button>
+          <Button onClick={onClose}>Cancel</Button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,48 @@
+/** Shown for a value that was not measured. */
+export const UNKNOWN = '–'
+
+const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
+const LIST = new Intl.ListFormat('en-GB')
+const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
+const TIME_UNITS = [
+  [2 * 86_400_000, 86_400_000, 'days'],
+  [2 * 3_600_000, 3_600_000, 'h'],
+  [120_000, 60_000, 'min'],
+] as const
+
+/** 30,780 */
+export function countText(count: number | undefined): string {
+  return count === undefined ? UNKNOWN : WHOLE.format(count)
+}
+
+/** 0, 2.5, 61: one decimal, but only where it matters. */
+export function decimalText(value: number | undefined): string {
+  if (value === undefined || value === 0 || value >= 9.95) return countText(value)
+  return value < 0.05 ? '<0.1' : value.toFixed(1)
+}
+
+/** 1 record, 1,200 records */
+export function plural(count: number, noun: string, nouns = `${noun}s`): string {
+  return `${countText(count)} ${count === 1 ? noun : nouns}`
+}
+
+/** 88 B, 2.7 MB */
+export function bytesText(bytes: number | undefined): string {
+  if (bytes === undefined) return UNKNOWN
+  let unit = 0
+  while (bytes >= 999.5 * 1_000 ** unit && unit < BYTE_UNITS.length - 1) unit++
+  return `${unit === 0 ? bytes : decimalText(bytes / 1_000 ** unit)} ${BYTE_UNITS[unit]}`
+}
+
+/** 9.1 ms, 381 ms, 2.5 s, 40 s, 3 min, 7 days */
+export function durationText(ms: number | undefined): string {
+  if (ms === undefined) return UNKNOWN
+  for (const [from, size, unit] of TIME_UNITS) if (ms >= from) return `${countText(ms / size)} ${unit}`
+  const [value, unit] = ms >= 999.5 ? [ms / 1_000, 's'] : [ms, 'ms']
+  return `${decimalText(value).replace(/\.0$/, '')} ${unit}`
+}
+
+/** a, b and c */
+export function listText(items: readonly string[]): string {
+  return LIST.format(items)
+}

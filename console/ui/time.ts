@@ -1,0 +1,35 @@
+import { signal } from '@preact/signals'
+import { timeZone } from './preferences.ts'
+
+/** A component that reads this renders again every second. */
+export const nowMs = signal(Date.now())
+setInterval(() => (nowMs.value = Date.now()), 1_000)
+
+/** 2026-12-22T01:12:01.101, in the chosen time zone. This is also the value of a `datetime-local` input. */
+export function inputTime(time: string | number): string {
+  const date = new Date(time)
+  const shiftMs = timeZone.value === 'UTC' ? 0 : date.getTimezoneOffset() * 60_000
+  return new Date(date.getTime() - shiftMs).toISOString().slice(0, -1)
+}
+
+/** The reverse of `inputTime`, in milliseconds since the epoch. NaN for invalid text. */
+export function parseInputTime(text: string): number {
+  return Date.parse(timeZone.value === 'UTC' ? `${text}Z` : text)
+}
+
+/** 01:12:01.101 */
+export function clockText(time: string | number): string {
+  return inputTime(time).slice(-12)
+}
+
+/** 2026-12-22 01:12:01.101 CET */
+export function dateTimeText(time: string | number): string {
+  return `${inputTime(time).replace('T', ' ')} ${zoneName(time)}`
+}
+
+/** UTC, CET or GMT+1 */
+export function zoneName(time: string | number = Date.now()): string {
+  if (timeZone.value === 'UTC') return 'UTC'
+  const parts = new Intl.DateTimeFormat(undefined, { timeZoneName: 'short' }).formatToParts(new Date(time))
+  return parts.find(({ type }) => type === 'timeZoneName')?.value ?? ''
+}

@@ -1,0 +1,40 @@
+/** Where the socket connects. A new `caller` needs a new socket; a new `token` does not. */
+export interface SocketTarget {
+  readonly url: string
+  readonly caller: string | undefined
+  readonly token: string | undefined
+}
+
+export type ToWorker =
+  | { readonly type: 'connect'; readonly target: SocketTarget | undefined }
+  | { readonly type: 'open'; readonly sid: string; readonly kind: string; readonly request: unknown }
+  | { readonly type: 'command'; readonly sid: string; readonly command: unknown }
+  | { readonly type: 'close'; readonly sid: string }
+
+export type FromWorker =
+  | { readonly type: 'update'; readonly sid: string; readonly update: unknown }
+  | { readonly type: 'disconnected' }
+
+/** A frame of a session (docs/sessions.md). */
+export interface Frame {
+  readonly type: string
+  readonly [field: string]: unknown
+}
+
+/** A stream's connections to the broker and to the page. */
+export interface StreamLink<Update> {
+  /** Adds the stream's `sid` and, except to `credit`, an `id`. Frames are dropped while there is no socket. */
+  send(frame: Frame): void
+  post(update: Update): void
+}
+
+/** One subscription on the shared socket. */
+export interface Stream<Command> {
+  /** Called for each new socket. The stream subscribes, from where it was. */
+  start(): void
+  /** `values` holds the concatenated values of a `records` frame. */
+  onFrame(frame: Frame, values: Uint8Array): void
+  onCommand?(command: Command): void
+  /** The worker unsubscribes; the stream only has to stop its timers. */
+  close?(): void
+}

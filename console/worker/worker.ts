@@ -1,0 +1,32 @@
+// The socket and all work on records run here, so that no rate of records can freeze the page.
+import type { FromWorker, Stream, StreamLink, ToWorker } from './protocol.ts'
+import { Socket } from './socket.ts'
+import { STREAMS } from './streams.ts'
+
+type CreateStream = (request: unknown, link: StreamLink<unknown>) => Stream<unknown>
+
+const post = (message: FromWorker): void => postMessage(message)
+const streams = new Map<unknown, Stream<unknown>>()
+const socket = new Socket({
+  onOpen: () => streams.forEach((stream) => stream.start()),
+  // A request's id is its sid, so an error that has only the id also reaches its stream.
+  onFrame: (frame, values) => streams.get(frame['sid'] ?? frame['id'])?.onFrame(frame, values),
+  onEnd: () => post({ type: 'disconnected' }),
+})
+
+onmessage = ({ data }: MessageEvent<ToWorker>) => {
+  if (data.type === 'connect') return socket.connect(data.target)
+  const { sid } = data
+  if (data.type === 'command') return streams.get(sid)?.onCommand?.(data.command)
+  if (data.type === 'close') {
+    streams.get(sid)?.close?.()
+    streams.delete(sid)
+    return socket.send({ type: 'unsubscribe', id: sid, sid })
+  }
+  const stream = (STREAMS[data.kind as keyof typeof STREAMS] as CreateStream)(data.request, {
+    send: (frame) => socket.send({ ...frame, sid, ...(frame.type === 'credit' ? {} : { id: sid }) }),
+    post: (update) => post({ type: 'update', sid, update }),
+  })
+  streams.set(sid, stream)
+  if (socket.isOpen) stream.start()
+}

@@ -1,0 +1,53 @@
+import { SynodError } from '../../errors.ts'
+import type { Endpoint, Route } from '../api/endpoint.ts'
+import { sendResponse } from '../server/response.ts'
+import { builtFile } from './files.ts'
+import { sendBuiltFile } from './page.ts'
+
+export const CONSOLE_PATH = '/console/'
+/** No screen's path looks like this, because topics and groups are one level deeper. */
+const FILE_NAME = /^[\w-]+\.\w+$/
+
+function routeOf(path: string): Route {
+  return {
+    method: 'get',
+    path,
+    hide: true,
+    operationId: path,
+    tags: ['management'],
+    access: 'public',
+    summary: 'Show the console',
+    description: 'The files hold no data. The page gets that from the API, with its user’s rights.',
+    responses: { 200: { description: 'The page, or one of its files.' } },
+  }
+}
+
+export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
+  {
+    route: routeOf('/console'),
+    handle: async (_, response) =>
+      sendResponse(response, { status: 308, headers: { Location: CONSOLE_PATH }, body: '' }),
+  },
+  {
+    route: routeOf(`${CONSOLE_PATH}*`),
+    handle: async (request, response, context) => {
+      const rest = context.path.slice(CONSOLE_PATH.length)
+      const name = FILE_NAME.test(rest) ? rest : 'index.html'
+      // The manual uses the console's styles and scripts, so only the page can be turned off.
+      if (name === 'index.html' && context.options.console === 'off')
+        throw new SynodError('not-found', 'This broker does not serve the console.', {
+          hint: 'Start it with --console on.',
+        })
+      const gzipped = builtFile(name)
+      if (gzipped === undefined)
+        throw new SynodError(
+          'not-found',
+          `This version of the console has no file '${name.slice(0, 100)}'.`,
+          {
+            hint: 'Reload the page.',
+          },
+        )
+      sendBuiltFile(request, response, context, { name, gzipped })
+    },
+  },
+]

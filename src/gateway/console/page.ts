@@ -1,0 +1,79 @@
+import { createHash } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { gunzipSync } from 'node:zlib'
+
+import type { GatewayContext } from '../server/context.ts'
+import { sendResponse } from '../server/response.ts'
+import type { Served } from './served.ts'
+
+const TYPES: Readonly<Record<string, string>> = {
+  html: 'text/html; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  svg: 'image/svg+xml',
+  json: 'application/json',
+}
+/** A policy cannot name an IPv6 address, and other characters could end its directive. */
+const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
+
+export function servedOf({ ports: { cluster }, options }: GatewayContext): Served {
+  const brokers = cluster.brokers().toSorted((a, b) => a.id - b.id)
+  return {
+    broker: String(cluster.broker),
+    mode: options.console,
+    brokers: brokers.map(({ id, publicUrl }) => ({ id: String(id), url: publicUrl })),
+  }
+}
+
+/** A page may load only this broker's files, and may connect only to the cluster's members. */
+function policyOf({ brokers }: Served): string {
+  const origins = brokers.flatMap(({ url }) => POLICY_ORIGIN.exec(url) ?? [])
+  return [
+    "default-src 'none'",
+    "script-src 'self'",
+    "style-src 'self'",
+    "worker-src 'self'",
+    "img-src 'self' blob:",
+    ["connect-src 'self'", ...origins, ...origins.map((origin) => origin.replace('http', 'ws'))].join(' '),
+    "frame-ancestors 'none'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "require-trusted-types-for 'script'",
+  ].join('; ')
+}
+
+/**
+ * Sends a built file. Its name contains its hash, so browsers may keep it. Pages and the worker carry the list of
+ * members, so browsers must revalidate those.
+ */
+export function sendBuiltFile(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: GatewayContext,
+  { name, gzipped }: { readonly name: string; readonly gzipped: Buffer },
+): void {
+  const extension = name.slice(name.lastIndexOf('.') + 1)
+  const served = servedOf(context)
+  const isPage = extension === 'html'
+  const isGzipped =
+    !isPage && /\bgzip\b(?!;\s*q=0(?:\.0*)?(?:,|$))/.test(request.headers['accept-encoding'] ?? '')
+  const facts = JSON.stringify(served).replaceAll(/["&<]/g, (character) => `&#${character.charCodeAt(0)};`)
+  const etag = `W/"${createHash('sha1')
+    .update(isPage ? gzipped : name)
+    .update(facts)
+    .digest('base64url')}"`
+  const headers = {
+    'Content-Type': TYPES[extension],
+    'Content-Security-Policy': policyOf(served),
+    'Referrer-Policy': 'no-referrer',
+    'Cache-Control': isPage || name.startsWith('worker-') ? 'no-cache' : 'max-age=31536000, immutable',
+    ETag: etag,
+    Vary: 'Origin, Accept-Encoding',
+    ...(isGzipped ? { 'Content-Encoding': 'gzip' } : {}),
+  }
+  if (request.headers['if-none-match'] === etag)
+    return sendResponse(response, { status: 304, headers, body: '' })
+  const content = isGzipped ? gzipped : gunzipSync(gzipped)
+  const body = isPage ? content.toString().replace('{served}', () => facts) : content
+  sendResponse(response, { status: 200, headers, body })
+}

@@ -1,0 +1,7 @@
+/** The facts that a broker writes into its pages. A page needs them before any request, and without a login. */
+export interface Served {
+  readonly broker: string
+  readonly mode: 'on' | 'read-only' | 'off'
+  /** All members, by ascending id. The page continues with one of them if its own broker fails. */
+  readonly brokers: readonly { readonly id: string; readonly url: string }[]
+}

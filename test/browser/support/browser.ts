@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict'
+import { existsSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { delimiter, join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
+
+const CHROMIUM = ['chromium', 'chromium-browser', 'google-chrome']
+  .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
+  .find((path) => existsSync(path))
+
+/** Options for `test`. Without Chromium the test is skipped, except in CI, where it fails. */
+export const WITH_BROWSER = {
+  skip: CHROMIUM === undefined && process.env['NEEDS_BROWSER'] === undefined && 'Chromium is not installed.',
+}
+
+export const DESKTOP = { width: 1440, height: 900 }
+export const PHONE = { width: 390, height: 844 }
+
+/** Headless, and without background networking, so that it contacts only this machine. */
+export function launchBrowser(): Promise<Browser> {
+  assert.ok(CHROMIUM !== undefined, 'Chromium is not installed. On Debian: apt-get install chromium.')
+  return chromium.launch({
+    executablePath: CHROMIUM,
+    // Root may not use the sandbox, and the pages are our own.
+    args: ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
+  })
+}
+
+/** Call this before starting brokers, so that the browser closes first. */
+export async function startBrowser(t: TestContext): Promise<Browser> {
+  const browser = await launchBrowser()
+  t.after(() => browser.close())
+  return browser
+}
+
+/** Collects exceptions, violations of the Content Security Policy, and requests to other hosts. */
+export function collectFaults(page: Page): string[] {
+  const faults: string[] = []
+  page.on('pageerror', (error) => faults.push(String(error.stack)))
+  page.on('console', (message) => {
+    // Chromium also logs each failed request, which is normal while a broker is down.
+    const isRequest = /^Failed to load resource|^WebSocket connection to/.test(message.text())
+    if (message.type() === 'error' && !isRequest) faults.push(message.text())
+  })
+  page.on('request', (request) => {
+    if (!/^(?:blob:)?https?:\/\/(?:127\.0\.0\.1|localhost):/.test(request.url()))
+      faults.push(`Request to ${request.url()}`)
+  })
+  return faults
+}
+
+/** Opens a page with its own cookies and storage. It closes after the test, which fails if the page had a fault. */
+export async function openPage(
+  t: TestContext,
+  browser: Browser,
+  url: string,
+  options: BrowserContextOptions = {},
+): Promise<Page> {
+  const page = await browser.newPage({
+    viewport: DESKTOP,
+    permissions: ['clipboard-read', 'clipboard-write'],
+    ...options,
+  })
+  const faults = collectFaults(page)
+  t.after(async () => {
+    await page.close()
+    assert.deepEqual(faults, [])
+  })
+  await page.goto(url)
+  return page
+}
+
+/** The findings of axe for WCAG 2.2 AA and its best practices, and whether the page scrolls sideways. */
+export async function accessibilityFindings(page: Page): Promise<string[]> {
+  if (await page.evaluate<boolean>('typeof axe === "undefined"'))
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
+  return page.evaluate<string[]>(`(async () => {
+    await Promise.allSettled(document.querySelector('dialog')?.getAnimations().map(({ finished }) => finished) ?? [])
+    const { violations } = await axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })
+    const { scrollWidth, clientWidth } = document.documentElement
+    return violations
+      .flatMap(({ id, nodes }) => nodes.slice(0, 3).map((node) => id + ': ' + node.html.slice(0, 120) + ' ' + node.failureSummary))
+      .concat(scrollWidth > clientWidth ? ['The page scrolls sideways: ' + scrollWidth + ' px.'] : [])
+  })()`)
+}
