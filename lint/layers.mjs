@@ -24,7 +24,7 @@ const GATEWAY_ENDPOINTS = [
   'gateway/ws',
   'gateway/console',
 ]
-const HOST = [...BASE, 'observability', 'paxos', 'storage', 'partition/errors.ts']
+const HOST = [...BASE, 'observability', 'paxos', 'trace', 'storage', 'partition/errors.ts']
 
 /**
  * What each part of `src` may import besides itself. Keys and values are folders or files below `src`.
@@ -55,7 +55,7 @@ export const LAYERS = {
   storage: [...BASE, 'codec', ...PAXOS_TYPES],
   transport: [...BASE, 'codec', ...PAXOS_TYPES, 'detector/heartbeat.ts', 'listener'],
 
-  partition: [...BASE, 'observability', 'paxos', 'detector', 'storage', 'transport'],
+  partition: [...BASE, 'observability', 'paxos', 'detector', 'trace', 'storage', 'transport'],
   // These three serve every kind of group, so they know nothing about records.
   'partition/replica': HOST,
   'partition/hosting': [...HOST, 'detector', 'partition/replica'],

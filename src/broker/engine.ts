@@ -21,6 +21,7 @@ import type { ReplicaHost } from '../partition/replica/replica-host.ts'
 import { Router } from '../partition/routing/router.ts'
 import { Snapshots } from '../partition/replica/snapshots.ts'
 import type { LogStore } from '../storage/log-store.ts'
+import { Tracer } from '../trace/tracer.ts'
 import type { Transport } from '../transport/transport.ts'
 import { VoteEligibility } from './membership/vote-eligibility.ts'
 
@@ -117,6 +118,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     bootNumber: 1 + Math.floor(clock.random() * (2 ** 31 - 1)),
     queued: { bytes: 0, bytesMax: config.memory.appendQueueBytesMax },
     stages: environment.stages,
+    tracer: new Tracer(brokerId, () => clock.nowMs()),
     send: (to, group, message) => transport.sendMessage(to, group, message),
     links: () => heartbeats.view,
     applied: (position) => consistencyChecks.applied(position),

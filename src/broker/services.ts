@@ -12,6 +12,7 @@ import { OwnWritesLog } from '../partition/log/own-writes.ts'
 import { PartitionLog } from '../partition/log/partition-log.ts'
 import { GroupAdmin } from '../partition/routing/group-admin.ts'
 import { Inspector } from '../partition/routing/inspect.ts'
+import { Traces } from '../partition/routing/traces.ts'
 import { storeId, type BrokerId } from '../types/ids.ts'
 import { isLoopback, isLoopbackUrl } from '../types/loopback.ts'
 import type { Engine } from './engine.ts'
@@ -65,6 +66,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
+    traces: new Traces(engine),
     leaderships,
     status: new ClusterStatus({
       ...engine,

@@ -29,6 +29,8 @@ export interface MessageTrace extends Occurrence, Slots {
   readonly ballot: string
   /** The sender knows that the log is chosen up to this slot. 0 if the message does not say. */
   readonly commit: number
+  /** The broker's own events are gone. This end is inferred from the other one, so its time is a guess. */
+  readonly isInferred?: boolean
 }
 
 /** A write was handed to the disk, or has become durable. Both ends of a write have the same `id`. */
@@ -55,7 +57,23 @@ export interface ChosenTrace extends Occurrence, Slots {
   readonly ballot: string
 }
 
+export function isMessage(event: TraceEvent): event is MessageTrace {
+  return event.kind === 'sent' || event.kind === 'received'
+}
+
 /** The broker stopped or came back. The core does not know this, so its host adds these events. */
 export interface LivenessTrace extends Occurrence {
   readonly kind: 'down' | 'up'
+}
+
+/** The events of all replicas that belong to one story, in the order of time. */
+export interface Episode {
+  /** `record`: the path of one slot. */
+  readonly kind: 'record' | 'election' | 'catch-up'
+  readonly ballot: string
+  /** The slot of a record, or the first slot that a catch-up brought. */
+  readonly slot?: number
+  /** The broker that caught up. */
+  readonly replica?: number
+  readonly events: readonly TraceEvent[]
 }

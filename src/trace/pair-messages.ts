@@ -1,4 +1,4 @@
-import type { MessageTrace, TraceEvent } from './event.ts'
+import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
 
 /** One message. It has no `received` if it was lost, and no `sent` if its sender's events are gone. */
 export type MessagePair =
@@ -19,7 +19,7 @@ export function pairMessages(events: readonly TraceEvent[]): MessagePair[] {
   const pairs: MessagePair[] = []
   const underWay = new Map<string, { sent: MessageTrace; received?: MessageTrace }[]>()
   for (const event of events) {
-    if (event.kind !== 'sent' && event.kind !== 'received') continue
+    if (!isMessage(event)) continue
     const key = messageKey(event)
     const copies = underWay.get(key) ?? []
     if (event.kind === 'sent') {

@@ -1,6 +1,7 @@
 import type { Effect } from '../../paxos/effects.ts'
 import type { Message } from '../../paxos/messages.ts'
 import { Waiters, type Timeout } from '../../time/waiters.ts'
+import type { Recorder } from '../../trace/recorder.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { REFUSALS } from './proposals.ts'
@@ -10,6 +11,7 @@ import { serve } from './serve.ts'
 /** The limit of concurrent `Replica.exchange` calls. */
 export const TAPS_MAX = 16
 
+type Send = Extract<Effect, { kind: 'send' }>
 type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serveRepair' }>
 
 /** Sends the messages of one replica, each only after the write that it depends on is durable. */
@@ -17,13 +19,15 @@ export class Outbox {
   readonly #host: ReplicaHost
   readonly #group: GroupId
   readonly #isUrgent: boolean
+  readonly #trace: Recorder | undefined
   /** The core bounds this list: one message per write and follower, within the follower's window. */
   readonly #held: Outgoing[] = []
   readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
   #flushes: Waiters<number> | undefined
   #durableId = 0
 
-  constructor(host: ReplicaHost, group: GroupId, isUrgent = false) {
+  constructor(host: ReplicaHost, group: GroupId, trace: Recorder | undefined, isUrgent = false) {
+    this.#trace = trace
     this.#isUrgent = isUrgent
     this.#host = host
     this.#group = group
@@ -31,8 +35,11 @@ export class Outbox {
 
   add(effect: Outgoing): void {
     if (effect.kind !== 'serveRepair' && effect.after > this.#durableId) this.#held.push(effect)
-    else if (effect.kind === 'send') this.#send(effect.to, effect.message)
-    else void serve(this.#host, this.#group, effect)
+    else if (effect.kind === 'send') this.#send(effect)
+    else
+      void serve(this.#host, this.#group, effect, (message) =>
+        this.#transmit({ kind: 'send', to: effect.to, message, after: 0 }),
+      )
   }
 
   durable(id: number): void {
@@ -64,13 +71,19 @@ export class Outbox {
     })
   }
 
-  #send(to: BrokerId, message: Message): void {
-    if (message.kind !== 'syncRequest' || this.#isUrgent) return this.#sendNow(to, message)
-    this.#host.pace.ask(this.#group, message, () => this.#sendNow(to, message))
+  #send(send: Send): void {
+    const { message } = send
+    if (message.kind !== 'syncRequest' || this.#isUrgent) return this.#sendNow(send)
+    this.#host.pace.ask(this.#group, message, () => this.#sendNow(send))
   }
 
-  #sendNow(to: BrokerId, message: Message): void {
-    for (const tap of this.#taps) tap(to, message)
-    this.#host.send(to, this.#group, message)
+  #sendNow(send: Send): void {
+    for (const tap of this.#taps) tap(send.to, send.message)
+    this.#transmit(send)
+  }
+
+  #transmit(send: Send): void {
+    this.#trace?.sent(send)
+    this.#host.send(send.to, this.#group, send.message)
   }
 }

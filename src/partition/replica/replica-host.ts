@@ -7,6 +7,7 @@ import type { Message } from '../../paxos/messages.ts'
 import type { PaxosTuning } from '../../paxos/options.ts'
 import type { Checksum, Entry, RecoveredState, Role } from '../../paxos/state.ts'
 import type { LogStore } from '../../storage/log-store.ts'
+import type { Tracer } from '../../trace/tracer.ts'
 import type { CatchUpPace } from './catch-up-pace.ts'
 import type { Loop } from './loop.ts'
 import type { QueuedBytes, Waiting } from './proposals.ts'
@@ -23,6 +24,8 @@ export interface ReplicaHost {
   readonly bootNumber: number
   readonly queued: QueuedBytes
   readonly stages: Pick<Stages, 'queue' | 'replication' | 'apply'>
+  /** Without it, the replicas keep no trace. */
+  readonly tracer?: Tracer
   send(to: BrokerId, group: GroupId, message: Message): void
   /** The failure detector's current view. Undefined until it has one. */
   links(): LinkView | undefined

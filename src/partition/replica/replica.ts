@@ -9,6 +9,7 @@ import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
 import { ENTRY_KIND, type EntryKind } from '../../paxos/state.ts'
 import type { DamageReport } from '../../storage/log-store.ts'
+import { Recorder } from '../../trace/recorder.ts'
 import { notLeader } from '../errors.ts'
 import { Applier } from './applier.ts'
 import { LeaderRequests } from './leader-requests.ts'
@@ -26,6 +27,7 @@ export class Replica<Result> implements TurnTaker {
   readonly group: GroupId
   readonly machine: StateMachine<Result>
   readonly paxos: Paxos
+  readonly trace: Recorder | undefined
   readonly #self: BrokerId
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
@@ -49,7 +51,8 @@ export class Replica<Result> implements TurnTaker {
     this.#proposals = new Proposals(options.host.queued)
     const push = (event: PaxosEvent) => this.#push(event)
     this.#requests = new LeaderRequests(options.host.loop.clock, push)
-    this.#outbox = new Outbox(options.host, options.group, options.isUrgent)
+    this.trace = options.host.tracer && new Recorder(options.host.tracer)
+    this.#outbox = new Outbox(options.host, options.group, this.trace, options.isUrgent)
     this.#applier = new Applier(options, this.#proposals, push)
     const { self, tuning, recovered } = options
     const { checksum, bootNumber } = options.host
@@ -182,12 +185,11 @@ export class Replica<Result> implements TurnTaker {
       const events = this.#inbox.splice(0)
       for (const event of events) {
         if (event.kind === 'message') this.#host.pace.heard(this.group, event.message)
-        this.#run(this.paxos.step(event, moment))
+        this.#step(event, moment)
         if (event.kind === 'checkpointed') this.#applier.snapshotDelivered()
       }
       const deadlineMs = this.paxos.deadlineMs
-      if (deadlineMs !== undefined && deadlineMs <= moment.nowMs)
-        this.#run(this.paxos.step({ kind: 'tick' }, moment))
+      if (deadlineMs !== undefined && deadlineMs <= moment.nowMs) this.#step({ kind: 'tick' }, moment)
       this.#proposals.expire(moment.nowMs)
       if (this.#isHolding && !this.#mustHold) this.#offerAgain()
       this.#listener.turnEnded()
@@ -208,7 +210,7 @@ export class Replica<Result> implements TurnTaker {
       this.#host.stages.queue(moment.nowMs - queue[0]!.queuedAtMs)
       const offered = this.#listener.join?.(queue) ?? queue
       const proposals = offered.map((waiting) => this.#proposal(waiting))
-      this.#run(this.paxos.step({ kind: 'propose', proposals }, moment))
+      this.#step({ kind: 'propose', proposals }, moment)
       this.#listener.turnEnded()
     } catch (error) {
       this.#host.fatal(error)
@@ -223,6 +225,7 @@ export class Replica<Result> implements TurnTaker {
     this.#host.snapshots.drop(this.#applier)
     this.#proposals.stop(error)
     this.#requests.stop(error)
+    this.trace?.stop()
   }
 
   /** Leadership is changing. If this replica wins, held proposals need no retry. */
@@ -252,8 +255,12 @@ export class Replica<Result> implements TurnTaker {
     return { token, kind, recordCount, body, crc: this.#host.checksum(body, 0) }
   }
 
-  #run(effects: readonly Effect[]): void {
-    for (const effect of effects) this.#execute(effect)
+  #step(event: PaxosEvent, moment: Moment): void {
+    this.trace?.input(event, moment.nowMs)
+    for (const effect of this.paxos.step(event, moment)) {
+      this.trace?.effect(effect)
+      this.#execute(effect)
+    }
   }
 
   #execute(effect: Effect): void {
@@ -303,8 +310,10 @@ export class Replica<Result> implements TurnTaker {
 
   #durable(id: number): void {
     if (this.#isStopped) return
+    const event = { kind: 'persisted', id } as const
+    this.trace?.durable(event)
     this.#outbox.durable(id)
-    this.#push({ kind: 'persisted', id })
+    this.#push(event)
   }
 
   /** Queued proposals were never appended, so a retry is safe. The owner of the promised ballot probably leads. */

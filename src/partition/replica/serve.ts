@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { slot, type BrokerId, type GroupId } from '../../types/ids.ts'
+import { slot, type GroupId } from '../../types/ids.ts'
 import { sameBallot } from '../../paxos/ballot.ts'
 import type { Effect } from '../../paxos/effects.ts'
 import type { Message } from '../../paxos/messages.ts'
@@ -13,7 +13,6 @@ type Request = Extract<Effect, { kind: 'serve' | 'serveReset' | 'serveRepair' }>
 
 interface ServingHost {
   readonly store: LogStore
-  send(to: BrokerId, group: GroupId, message: Message): void
   fatal(error: unknown): void
 }
 
@@ -22,10 +21,15 @@ interface ServingHost {
  * there is no response: the peer retries and then gets a checkpoint, or asks another replica. The store itself reports
  * the damage.
  */
-export async function serve(host: ServingHost, group: GroupId, request: Request): Promise<void> {
+export async function serve(
+  host: ServingHost,
+  group: GroupId,
+  request: Request,
+  send: (response: Message) => void,
+): Promise<void> {
   try {
     const response = await read(host.store, group, request)
-    if (response !== undefined) host.send(request.to, group, response)
+    if (response !== undefined) send(response)
   } catch (error) {
     if (error instanceof TrimmedSlotError) return
     if (error instanceof Error && 'code' in error && error.code === 'not-found') return

@@ -1,0 +1,51 @@
+import { byTime, FLIGHT_MS_MIN } from './align.ts'
+import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
+import { pairMessages } from './pair-messages.ts'
+
+/** The flight of a message with an inferred end, if no other message shows how long one takes. */
+const FLIGHT_MS_GUESS = 0.5
+
+/** Takes aligned events, and makes sure that each message and each write has both of its ends. */
+export function complete(events: readonly TraceEvent[]): TraceEvent[] {
+  const ends = wholeMessages(events)
+  const kept = events.filter((event) => (isMessage(event) ? ends.has(event) : isWhole(event, events)))
+  return byTime([...kept, ...[...ends].filter((end) => end.isInferred)])
+}
+
+/**
+ * A message that arrived was sent, even if its sender's events are gone. A message to such a broker is taken to have
+ * arrived if that broker sent something afterwards. Any other single end is dropped, because the trace does not show whether the
+ * message was lost or just not kept.
+ */
+function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
+  const pairs = pairMessages(events)
+  const traced = new Set(events.map(({ broker }) => broker))
+  const flights = pairs.flatMap(({ sent, received }) => (sent && received ? received.atMs - sent.atMs : []))
+  const flightMs = flights.length > 0 ? Math.min(...flights) : FLIGHT_MS_GUESS
+  const ends = new Set<MessageTrace>()
+  for (const { sent, received } of pairs) {
+    if (received !== undefined) {
+      ends.add(sent ?? otherEnd(received, received.atMs - Math.max(flightMs, FLIGHT_MS_MIN))).add(received)
+    } else if (sent !== undefined && !traced.has(sent.peer)) {
+      const next = events.find(
+        (one) => one.kind === 'received' && one.peer === sent.peer && one.atMs > sent.atMs,
+      )
+      if (next !== undefined)
+        ends.add(sent).add(otherEnd(sent, sent.atMs + Math.min(flightMs, (next.atMs - sent.atMs) / 2)))
+    }
+  }
+  return ends
+}
+
+function otherEnd(end: MessageTrace, atMs: number): MessageTrace {
+  const kind = end.kind === 'sent' ? 'received' : 'sent'
+  return { ...end, kind, atMs, broker: end.peer, peer: end.broker, isInferred: true }
+}
+
+function isWhole(event: TraceEvent, events: readonly TraceEvent[]): boolean {
+  if (!('id' in event)) return true
+  return events.some(
+    (other) =>
+      'id' in other && other.id === event.id && other.broker === event.broker && other.kind !== event.kind,
+  )
+}

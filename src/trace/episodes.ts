@@ -1,0 +1,162 @@
+import { QUIET_MS } from './archive.ts'
+import { isMessage, type Episode, type MessageTrace, type TraceEvent } from './event.ts'
+import { receiverOf, slotPath } from './slot-path.ts'
+
+/** A voter that responds to a new leader within this time takes part in its election. A later one catches up. */
+const SETTLE_MS = 1_000
+/** The live path is the most complete one among this many of the latest slots. */
+const CANDIDATES_MAX = 16
+
+/**
+ * Divides the archived events of all replicas into elections and catch-ups. `all` also has the routine events
+ * around them. Both lists are aligned.
+ */
+export function rareEpisodes(rare: readonly TraceEvent[], all: readonly TraceEvent[]): Episode[] {
+  const episodes: Episode[] = []
+  const rest: TraceEvent[] = []
+  let from = 0
+  for (const [ballot, won] of victories(rare)) {
+    const at = rare.indexOf(won)
+    if (at < from) continue
+    const start = startOfElection(rare, from, at)
+    const end = endOfElection(rare, at, ballot)
+    rest.push(...rare.slice(from, start))
+    episodes.push({ kind: 'election', ballot, events: withAccepts(rare.slice(start, end), all, ballot) })
+    from = end
+  }
+  episodes.push(...catchUps([...rest, ...rare.slice(from)]))
+  return episodes.sort((a, b) => a.events[0]!.atMs - b.events[0]!.atMs)
+}
+
+/** The path of a slot, if its proposal was kept at some replica and it is chosen. */
+export function recordEpisode(events: readonly TraceEvent[], slot: number): Episode | undefined {
+  const path = slotPath(events, slot)
+  const chosen = path.find((event) => event.kind === 'chosen')
+  const isProposed = path.some(
+    (event) =>
+      isMessage(event) || (event.kind === 'syncing' && event.broker === brokerOf(chosen?.ballot ?? '0')),
+  )
+  return chosen && isProposed ? { kind: 'record', ballot: chosen.ballot, slot, events: path } : undefined
+}
+
+/** The most complete path among the latest slots above `after`, and of those the newest. */
+export function latestRecordEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
+  const slots = new Set(
+    events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event.lastSlot : [])),
+  )
+  const paths = [...slots]
+    .sort((a, b) => b - a)
+    .slice(0, CANDIDATES_MAX)
+    .flatMap((slot) => recordEpisode(events, slot) ?? [])
+  const sizeOf = (path: Episode) =>
+    path.events.filter((event) => isMessage(event) && event.message === 'accepted').length
+  return paths.filter((path) => path.ballot === paths[0]!.ballot).sort((a, b) => sizeOf(b) - sizeOf(a))[0]
+}
+
+function brokerOf(ballot: string): number {
+  return Number(ballot.split('.')[2])
+}
+
+/** For each ballot that won, the first sign of it. Only a winner sends an AcceptSync. */
+function victories(rare: readonly TraceEvent[]): Map<string, TraceEvent> {
+  const found = new Map<string, TraceEvent>()
+  for (const event of rare) {
+    const isSign =
+      event.kind === 'role' ? event.role === 'leader' : isMessage(event) && event.message === 'acceptSync'
+    if (isSign && 'ballot' in event && !found.has(event.ballot)) found.set(event.ballot, event)
+  }
+  return found
+}
+
+/** Goes back over earlier attempts, but not into a catch-up under the previous leader. */
+function startOfElection(rare: readonly TraceEvent[], from: number, won: number): number {
+  let start = won
+  for (let at = won - 1; at >= from && rare[at + 1]!.atMs - rare[at]!.atMs < QUIET_MS; at--) {
+    const event = rare[at]!
+    if (isMessage(event) && event.message === 'accepted') break
+    const isCampaign = isMessage(event)
+      ? !/^(sync|repair|accept|prepareRequest)/.test(event.message)
+      : event.kind === 'role' || (event.kind === 'syncing' && event.ballot !== '0')
+    if (isCampaign) start = at
+  }
+  return start
+}
+
+function endOfElection(rare: readonly TraceEvent[], won: number, ballot: string): number {
+  const untilMs = rare[won]!.atMs + SETTLE_MS
+  const end = rare.findIndex(
+    (event, at) => at > won && (event.atMs > untilMs || startsAnother(event, ballot)),
+  )
+  return end < 0 ? rare.length : end
+}
+
+function startsAnother(event: TraceEvent, ballot: string): boolean {
+  if (event.kind === 'role') return event.role === 'leader' && event.ballot !== ballot
+  return event.kind === 'sent' && ['preVote', 'transferNow', 'resign'].includes(event.message)
+}
+
+/** Adds the last slot of the previous leader and the first slot of the new one, if they were close in time. */
+function withAccepts(
+  election: readonly TraceEvent[],
+  all: readonly TraceEvent[],
+  ballot: string,
+): TraceEvent[] {
+  const startMs = election[0]!.atMs
+  const accepts = all
+    .filter(isMessage)
+    .filter((end) => end.message === 'accept' && end.commit < end.firstSlot)
+  const last = accepts.findLast(
+    (end) => end.kind === 'received' && end.ballot !== ballot && end.atMs < startMs,
+  )
+  const first = accepts.find((end) => end.ballot === ballot)
+  const pathOf = (end: MessageTrace | undefined, isInTime: (atMs: number) => boolean) =>
+    end && isInTime(end.atMs)
+      ? slotPath(
+          all.filter(({ atMs }) => isInTime(atMs)),
+          end.lastSlot,
+        )
+      : []
+  const before = pathOf(last, (atMs) => atMs < startMs && atMs > startMs - QUIET_MS)
+  const after = pathOf(first, (atMs) => atMs > startMs && atMs < election.at(-1)!.atMs + QUIET_MS)
+  const events = new Set([...before, ...election, ...after])
+  return all.filter((event) => events.has(event))
+}
+
+/** One episode for each replica that was sent chosen entries, and each time that this happened. */
+function catchUps(rare: readonly TraceEvent[]): Episode[] {
+  const replicas = new Set(rare.filter(isMessage).filter(bringsEntries).map(receiverOf))
+  return [...replicas].flatMap((replica) => {
+    const own = rare.filter(
+      (event) => event.broker === replica || (isMessage(event) && event.peer === replica),
+    )
+    return splitAtPauses(own).flatMap((events): Episode[] => {
+      const brought = events
+        .filter(isMessage)
+        .find((end) => bringsEntries(end) && end.kind === 'received' && end.broker === replica)
+      if (brought === undefined) return []
+      const ballot = events.filter(isMessage).findLast((end) => end.ballot !== '0')?.ballot ?? '0'
+      return [{ kind: 'catch-up', ballot, replica, slot: brought.firstSlot, events }]
+    })
+  })
+}
+
+function bringsEntries({ message, firstSlot, lastSlot }: MessageTrace): boolean {
+  if (message === 'syncReset' || message === 'acceptSync') return true
+  return firstSlot <= lastSlot && ['accept', 'syncChunk', 'repairResponse'].includes(message)
+}
+
+/** A pause between two chunks is the middle of a long catch-up, which the archive has dropped. */
+function splitAtPauses(events: readonly TraceEvent[]): TraceEvent[][] {
+  const parts: TraceEvent[][] = []
+  for (const [at, event] of events.entries()) {
+    const isPause = event.atMs - (events[at - 1]?.atMs ?? -Infinity) > QUIET_MS
+    if (at === 0 || (isPause && !isPulling(parts.at(-1)!))) parts.push([])
+    parts.at(-1)!.push(event)
+  }
+  return parts
+}
+
+function isPulling(events: readonly TraceEvent[]): boolean {
+  const last = events.filter(isMessage).findLast(({ message }) => message !== 'syncRequest')
+  return last?.message === 'syncChunk' && last.lastSlot < last.commit
+}

@@ -1,0 +1,35 @@
+import { Ring } from './ring.ts'
+
+/** All groups of a broker together keep at most this many routine events per second, unless they are watched. */
+export const ROUTINE_EVENTS_PER_SECOND = 4_096
+/** Above this many archived events (48 bytes each), a replica keeps only its last election and what came last. */
+export const ARCHIVED_EVENTS_MAX = 65_536
+
+/** What the recorders of one broker share. */
+export class Tracer {
+  readonly ring = new Ring()
+  readonly broker: number
+  readonly nowMs: () => number
+  archivedCount = 0
+  #budget = 0
+  #refillAtMs = -Infinity
+
+  /** `nowMs` is monotonic. */
+  constructor(broker: number, nowMs: () => number) {
+    this.broker = broker
+    this.nowMs = nowMs
+  }
+
+  hasBudget(nowMs: number): boolean {
+    if (nowMs >= this.#refillAtMs) {
+      this.#refillAtMs = nowMs + 1_000
+      this.#budget = ROUTINE_EVENTS_PER_SECOND
+    }
+    return this.#budget > 0
+  }
+
+  /** Returns false if this second's budget is used up. */
+  spend(): boolean {
+    return this.#budget-- > 0
+  }
+}
