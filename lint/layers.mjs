@@ -9,6 +9,7 @@ const GATEWAY_BASE = [
   'limits',
   'observability',
   'listener',
+  'statistics/port.ts',
   'gateway/ports.ts',
   'gateway/options.ts',
   'gateway/problem.ts',
@@ -62,6 +63,7 @@ export const LAYERS = {
   'partition/routing': [...HOST, 'transport', 'partition/hosting'],
   'partition/records': [...HOST, 'partition/replica'],
   controller: [...BASE, 'observability', 'access', 'jwt', 'partition'],
+  statistics: [...BASE, 'observability', 'storage/log-store.ts', 'partition'],
 
   'consumer-groups/machine': [
     'types',
@@ -81,7 +83,7 @@ export const LAYERS = {
   ],
   'consumer-groups': [...BASE, 'access', 'observability', 'partition', 'controller'],
 
-  'gateway/ports.ts': [...BASE, 'access', 'audit/events.ts'],
+  'gateway/ports.ts': [...BASE, 'access', 'audit/events.ts', 'statistics/port.ts'],
   'gateway/options.ts': ['listener', 'observability'],
   'gateway/problem.ts': BASE,
   'gateway/server': GATEWAY_BASE,

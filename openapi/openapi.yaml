@@ -1577,6 +1577,8 @@ components:
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
+        totals:
+          $ref: "#/components/schemas/TopicTotals"
       required:
         - items
     TopicSummary:
@@ -1608,6 +1610,8 @@ components:
           format: date-time
           description: When the topic was created.
           example: 2026-01-31T12:00:00.000Z
+        stats:
+          $ref: "#/components/schemas/TopicStats"
       required:
         - name
         - id
@@ -1706,6 +1710,84 @@ components:
         - dedupWindowCount
         - partitioner
         - closed
+    TopicStats:
+      type: object
+      properties:
+        leaders:
+          type: array
+          items:
+            type:
+              - string
+              - "null"
+            description: A broker.
+            example: "1"
+          description: The leader of each partition, or null if none is known.
+        records:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of retained records.
+          format: int64
+        sizeBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The size of one replica of each partition.
+          format: int64
+        recordsPerSecond:
+          type: number
+          minimum: 0
+          description: Records stored per second, over the last 5 to 10 seconds.
+          format: double
+      required:
+        - leaders
+      description: Only with `stats=true`. The sums are omitted if no replica of some partition responds.
+    TopicTotals:
+      type: object
+      properties:
+        topics:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of topics.
+          format: int64
+        partitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of their partitions.
+          format: int64
+        missingPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions that the sums omit, because none of their replicas responded.
+          format: int64
+        records:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of retained records.
+          format: int64
+        sizeBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The size of one replica of each partition.
+          format: int64
+        recordsPerSecond:
+          type: number
+          minimum: 0
+          description: Records stored per second, over the last 5 to 10 seconds.
+          format: double
+      required:
+        - topics
+        - partitions
+        - missingPartitions
+        - records
+        - sizeBytes
+        - recordsPerSecond
+      description: Only with `stats=true`. Covers the topics of all pages.
     Topic:
       type: object
       properties:
@@ -3186,8 +3268,21 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Reported only for the responding broker.
+          description: Free space on the disk of the data folder.
           format: int64
+        diskSizeBytes:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The size of that disk.
+          format: int64
+        recordsPerSecond:
+          type: number
+          minimum: 0
+          description: Records stored per second, over the last 5 to 10 seconds.
+          format: double
+        latency:
+          $ref: "#/components/schemas/StageLatencies"
         disk:
           type: string
           enum:
@@ -3224,6 +3319,53 @@ components:
         - failureDomain
         - leaderCount
         - replicaCount
+    StageLatencies:
+      type: object
+      properties:
+        queue:
+          $ref: "#/components/schemas/Latency"
+        journal:
+          $ref: "#/components/schemas/Latency"
+        replication:
+          $ref: "#/components/schemas/Latency"
+        apply:
+          $ref: "#/components/schemas/Latency"
+        append:
+          $ref: "#/components/schemas/Latency"
+        fanOut:
+          $ref: "#/components/schemas/Latency"
+      description: |-
+        The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
+
+        - `queue`: Time that the oldest record of a batch waited to be proposed.
+        - `journal`: Time to write and sync one journal batch.
+        - `replication`: Time from proposal to apply at the leader (sampled).
+        - `apply`: Time to apply one batch of chosen entries to the state machine.
+        - `append`: Time from an append request to its receipt, including forwarding.
+        - `fanOut`: Time from reading records for a subscriber to writing them to its socket.
+    Latency:
+      type: object
+      properties:
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of measurements.
+          format: int64
+        p50Ms:
+          type: number
+          minimum: 0
+          description: The median, in milliseconds.
+          format: double
+        p99Ms:
+          type: number
+          minimum: 0
+          description: The 99th percentile, in milliseconds.
+          format: double
+      required:
+        - count
+        - p50Ms
+        - p99Ms
     Health:
       type: object
       properties:
@@ -3240,6 +3382,113 @@ components:
           description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
       required:
         - status
+    Rates:
+      type: object
+      properties:
+        from:
+          type: string
+          format: date-time
+          description: The start of the first step.
+          example: 2026-01-31T12:00:00.000Z
+        to:
+          type: string
+          format: date-time
+          description: The end of the last step, at most one step ago.
+          example: 2026-01-31T12:00:00.000Z
+        stepMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The length of a step.
+          format: int64
+        completeFrom:
+          type: string
+          format: date-time
+          description: Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
+          example: 2026-01-31T12:00:00.000Z
+        missingPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions that are not counted, because none of their replicas responded.
+          format: int64
+        series:
+          type: array
+          items:
+            $ref: "#/components/schemas/RateSeries"
+      required:
+        - from
+        - to
+        - stepMs
+        - completeFrom
+        - missingPartitions
+        - series
+    RateSeries:
+      type: object
+      properties:
+        name:
+          type: string
+          description: The id of the broker, or the name of the topic.
+        current:
+          type: number
+          minimum: 0
+          description: Records stored per second, over the last 5 to 10 seconds.
+          format: double
+        values:
+          type: array
+          items:
+            type: number
+            minimum: 0
+            description: Records per second.
+            format: double
+          description: One value per complete step, oldest first.
+      required:
+        - name
+        - current
+        - values
+    Histogram:
+      type: object
+      properties:
+        from:
+          type: string
+          format: date-time
+          description: The start of the first bucket.
+          example: 2026-01-31T12:00:00.000Z
+        to:
+          type: string
+          format: date-time
+          description: The exclusive end of the last bucket, which may be shorter than the others.
+          example: 2026-01-31T12:00:00.000Z
+        bucketMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The length of a bucket.
+          format: int64
+        counts:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 9007199254740991
+            description: The number of records.
+            format: int64
+          description: One count per bucket, oldest first.
+        missingPartitions:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            format: int64
+          description: Partitions that are not counted, because none of their replicas responded.
+      required:
+        - from
+        - to
+        - bucketMs
+        - counts
+        - missingPartitions
     Operation:
       type: object
       properties:
@@ -4108,8 +4357,8 @@ paths:
       operationId: listTopics
       tags:
         - topics
-      summary: List topics, sorted by name
-      description: Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+      summary: List topics
+      description: Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
       parameters:
         - schema:
             type: string
@@ -4137,6 +4386,38 @@ paths:
           required: false
           description: The `nextPageToken` of the previous page.
           name: pageToken
+          in: query
+        - schema:
+            type: string
+            maxLength: 249
+            description: List only names that contain this text, in any case.
+          required: false
+          description: List only names that contain this text, in any case.
+          name: search
+          in: query
+        - schema:
+            type: string
+            enum:
+              - name
+              - activity
+              - records
+              - size
+            default: name
+            description: "`activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values change, so a topic can appear on two pages or on none."
+          required: false
+          description: "`activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values change, so a topic can appear on two pages or on none."
+          name: sort
+          in: query
+        - schema:
+            type: string
+            enum:
+              - "true"
+              - "false"
+            default: "false"
+            description: "`true` adds `stats` to each topic, and `totals` to the page."
+          required: false
+          description: "`true` adds `stats` to each topic, and `totals` to the page."
+          name: stats
           in: query
       responses:
         "200":
@@ -9338,7 +9619,7 @@ paths:
       tags:
         - cluster
       summary: List the brokers
-      description: Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+      description: Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
       responses:
         "200":
           description: The brokers.
@@ -9817,6 +10098,221 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "429":
           description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/rates:
+    get:
+      operationId: getRates
+      tags:
+        - cluster
+      summary: Show the records stored per second in the last minutes
+      description: Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+      parameters:
+        - schema:
+            type: string
+            enum:
+              - broker
+              - topic
+            default: broker
+            description: "`broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics."
+          required: false
+          description: "`broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics."
+          name: by
+          in: query
+        - schema:
+            type: string
+            pattern: ^[\w.-]{1,249}(,[\w.-]{1,249}){0,99}$
+            description: "Count only these topics: up to 100 names, separated by commas. Unknown names are ignored."
+            example: orders,payments
+          required: false
+          description: "Count only these topics: up to 100 names, separated by commas. Unknown names are ignored."
+          name: topics
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 15
+            default: 15
+            description: How far back the series reach.
+          required: false
+          description: How far back the series reach.
+          name: minutes
+          in: query
+      responses:
+        "200":
+          description: The rates.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Rates"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/histogram:
+    get:
+      operationId: getHistogram
+      tags:
+        - topics
+      summary: Count the records of a topic over time
+      description: Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            maxLength: 40
+            format: date-time
+            description: "The start of the range. Default: the time of the first record, rounded down to a round bucket length."
+            example: 2026-01-31T12:00:00Z
+          required: false
+          description: "The start of the range. Default: the time of the first record, rounded down to a round bucket length."
+          name: from
+          in: query
+        - schema:
+            type: string
+            maxLength: 40
+            format: date-time
+            description: "The exclusive end of the range. Default: just after the last record."
+            example: 2026-01-31T13:00:00Z
+          required: false
+          description: "The exclusive end of the range. Default: just after the last record."
+          name: to
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
+          required: false
+          description: The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
+          name: buckets
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 0
+            maximum: 99999
+            description: Count only this partition.
+          required: false
+          description: Count only this partition.
+          name: partition
+          in: query
+      responses:
+        "200":
+          description: The counts.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Histogram"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `partition-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
           content:
             application/problem+json:
               schema:

@@ -59,6 +59,9 @@ export function gatewayPorts(options: {
     get access() {
       return services().access
     },
+    get statistics() {
+      return services().statistics
+    },
     audit: options.audit,
     operations: operationsPort(services),
     groups: groupsPort(() => {

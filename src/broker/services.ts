@@ -13,8 +13,10 @@ import { PartitionLog } from '../partition/log/partition-log.ts'
 import { GroupAdmin } from '../partition/routing/group-admin.ts'
 import { Inspector } from '../partition/routing/inspect.ts'
 import { Traces } from '../partition/routing/traces.ts'
+import { statisticsService } from '../statistics/service.ts'
 import { storeId, type BrokerId } from '../types/ids.ts'
 import { isLoopback, isLoopbackUrl } from '../types/loopback.ts'
+import { isInternalTopic } from '../types/topic.ts'
 import type { Engine } from './engine.ts'
 import type { Monitors } from './monitors/monitors.ts'
 
@@ -67,13 +69,20 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
     traces: new Traces(engine),
+    statistics: statisticsService({
+      ...engine,
+      disk,
+      wallMs: () => engine.time.nowMs(),
+      liveBrokers: () =>
+        metadata.brokers().flatMap(({ id }) => (id === self.broker || heartbeats.isAlive(id) ? [id] : [])),
+      isInternal: (partition) => isInternalTopic(metadata.partition(partition)?.topic.name ?? ''),
+    }),
     leaderships,
     status: new ClusterStatus({
       ...engine,
       self: self.broker,
       group,
       leaderships,
-      diskFreeBytes: () => disk.freeBytes,
       fencedReason: () => engine.voteEligibility.reason,
     }),
   }

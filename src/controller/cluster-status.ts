@@ -28,7 +28,6 @@ interface Sources {
   readonly router: Router
   readonly leaderships: Leaderships
   readonly clock: Clock
-  readonly diskFreeBytes: () => number | undefined
   /** Why this broker itself is fenced. */
   readonly fencedReason: () => string | undefined
 }
@@ -63,7 +62,6 @@ export class ClusterStatus {
         reason,
         leaderCount: leaderCounts.get(broker.id) ?? 0,
         replicaCount: metadata.load(broker.id).replicaCount,
-        diskFreeBytes: broker.id === this.#sources.self ? this.#sources.diskFreeBytes() : undefined,
         disk: this.#diskOf(broker.id),
         lag: lags.get(broker.id),
       }

@@ -1,6 +1,7 @@
 import type { Access } from '../access/port.ts'
 import type { Author } from '../access/principal.ts'
 import type { Audit } from '../audit/events.ts'
+import type { Statistics } from '../statistics/port.ts'
 import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
@@ -22,8 +23,9 @@ export interface Ports {
   readonly cluster: ClusterView
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
-  /** Reading this member throws 'no-leader' until the broker belongs to a cluster. */
+  /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
   readonly access: Access
+  readonly statistics: Statistics
   readonly audit: Audit
 }
 

@@ -1,32 +1,49 @@
 import type { Metrics } from './metrics.ts'
+import { RecentLatency, type Latency } from './recent-latency.ts'
+
+/** The stages that a record passes on a broker. docs/operations.md explains how to read them. */
+export const STAGES = {
+  queue: 'Time that the oldest record of a batch waited to be proposed.',
+  journal: 'Time to write and sync one journal batch.',
+  replication: 'Time from proposal to apply at the leader (sampled).',
+  apply: 'Time to apply one batch of chosen entries to the state machine.',
+  append: 'Time from an append request to its receipt, including forwarding.',
+  fanOut: 'Time from reading records for a subscriber to writing them to its socket.',
+}
+
+export type StageName = keyof typeof STAGES
 
 /** Records the duration of a stage, once per batch. */
 export type StageTime = (ms: number) => void
 
-/** The stages that a record passes on this broker. docs/operations.md explains how to read them. */
-export type Stages = Readonly<ReturnType<typeof buildStages>>
+/** A stage is undefined if it did not run recently. */
+export type StageLatencies = { readonly [Name in StageName]?: Latency | undefined }
+
+export type Stages = Readonly<Record<StageName, StageTime>> & { recent(): StageLatencies }
 
 /** In seconds. The fastest stages take tens of microseconds. */
 const BUCKETS = [
   0.00002, 0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5,
 ]
-function buildStages(stage: (name: string, help: string) => StageTime) {
-  return {
-    queue: stage('queue', 'Time that the oldest record of a batch waited to be proposed.'),
-    journal: stage('journal', 'Time to write and sync one journal batch.'),
-    replication: stage('replication', 'Time from proposal to apply at the leader (sampled).'),
-    apply: stage('apply', 'Time to apply one batch of chosen entries to the state machine.'),
-    append: stage('append', 'Time from an append request to its receipt, including forwarding.'),
-    fanOut: stage('fan_out', 'Time from reading records for a subscriber to writing them to its socket.'),
-  }
+
+export function mapStages<Value>(derive: (name: StageName) => Value): Record<StageName, Value> {
+  const names = Object.keys(STAGES) as StageName[]
+  return Object.fromEntries(names.map((name) => [name, derive(name)])) as Record<StageName, Value>
 }
 
 /** Discards all measurements. */
-export const NO_STAGES: Stages = buildStages(() => () => {})
+export const NO_STAGES: Stages = { ...mapStages(() => () => {}), recent: () => ({}) }
 
 export function countStages(metrics: Metrics): Stages {
-  return buildStages((name, help) => {
-    const histogram = metrics.histogram(`stage_${name}_seconds`, help, BUCKETS)
-    return (ms) => histogram.observe(ms / 1_000)
+  const latencies = mapStages(() => new RecentLatency(() => performance.now()))
+  const times = mapStages((name): StageTime => {
+    const metric = `stage_${name.replace(/[A-Z]/, '_$&').toLowerCase()}_seconds`
+    const histogram = metrics.histogram(metric, STAGES[name], BUCKETS)
+    const latency = latencies[name]
+    return (ms) => {
+      histogram.observe(ms / 1_000)
+      latency.record(ms)
+    }
   })
+  return { ...times, recent: () => mapStages((name) => latencies[name].report()) }
 }

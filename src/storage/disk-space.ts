@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises'
+import type { DiskSpace } from './log-store.ts'
 
 const MEBIBYTE = 1024 * 1024
 
@@ -20,14 +21,13 @@ export function isFull(freeBytes: number, totalBytes: number, wasFull: boolean):
 }
 
 /** Returns a function that measures the free space on the folder's disk. */
-export function spaceOf(
-  folder: string,
-): () => Promise<{ readonly freeBytes: number; readonly full: boolean }> {
+export function spaceOf(folder: string): () => Promise<DiskSpace> {
   let full = false
   return async () => {
     const { bavail, blocks, bsize } = await statfs(folder)
     const freeBytes = bavail * bsize
-    full = isFull(freeBytes, blocks * bsize, full)
-    return { freeBytes, full }
+    const sizeBytes = blocks * bsize
+    full = isFull(freeBytes, sizeBytes, full)
+    return { freeBytes, sizeBytes, full }
   }
 }

@@ -15,6 +15,7 @@ import { JournalWriter } from './journal/journal-writer.ts'
 import { recordKey } from './keys.ts'
 import type {
   AppliedState,
+  DiskSpace,
   JournalWrite,
   LogStore,
   RecoveredGroup,
@@ -248,7 +249,7 @@ export class JournaledStore extends StoreReader implements LogStore {
     return { journalBytes, syncCount, syncedWriteCount, oldestPendingMs, pendingBytes }
   }
 
-  async space(): Promise<{ readonly freeBytes: number; readonly full: boolean }> {
+  async space(): Promise<DiskSpace> {
     return (await this.#options.space?.()) ?? { freeBytes: Number.MAX_SAFE_INTEGER, full: false }
   }
 

@@ -105,6 +105,14 @@ export interface ScrubResult {
   readonly damagedPartCount: number
 }
 
+export interface DiskSpace {
+  readonly freeBytes: number
+  /** Absent for a store in memory. */
+  readonly sizeBytes?: number
+  /** Whether the disk is too full to take writes (disk-space.ts). */
+  readonly full: boolean
+}
+
 /**
  * A broker's durable state: one synced journal for all groups, and an index that can be rebuilt from it (DESIGN.md).
  * Every read verifies checksums. A failed write is fatal: `onFailure` is called once, and no later write is confirmed.
@@ -177,8 +185,7 @@ export interface LogStore {
   groupBytes(group: GroupId): number
 
   usage(): StoreUsage
-  /** Free bytes of the disk, and whether it is too full to take writes (disk-space.ts). */
-  space(): Promise<{ readonly freeBytes: number; readonly full: boolean }>
+  space(): Promise<DiskSpace>
   /** Waits for queued writes, flushes the index, closes the databases, and records the last LSN. */
   close(): Promise<void>
 }

@@ -1,6 +1,6 @@
 import type { IdentityFile, IdentityOptions } from './identity.ts'
 import type { KeyValue } from './key-value.ts'
-import type { DamageReport } from './log-store.ts'
+import type { DamageReport, DiskSpace } from './log-store.ts'
 import type { Notes } from './notes.ts'
 
 /** Limits of a store. The defaults suit thousands of groups. Tests and simulators use smaller values. */
@@ -68,7 +68,7 @@ export interface StoreOptions extends IdentityOptions {
   /** Called asynchronously each time a read finds damage, so the same entry may be reported repeatedly. */
   readonly onDamaged?: (report: DamageReport) => void
   readonly onSync?: (info: SyncInfo) => void
-  readonly space?: () => Promise<{ readonly freeBytes: number; readonly full: boolean }>
+  readonly space?: () => Promise<DiskSpace>
   readonly tuning?: Partial<StoreTuning>
 }
 

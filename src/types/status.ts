@@ -9,8 +9,6 @@ export interface BrokerStatus extends Member {
   readonly reason?: string | undefined
   readonly leaderCount: number
   readonly replicaCount: number
-  /** Known only for this broker. */
-  readonly diskFreeBytes: number | undefined
   /** From its heartbeats; undefined for a dead broker. */
   readonly disk?: 'ok' | 'full' | 'stalled' | undefined
   /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */

@@ -19,8 +19,6 @@ test('all brokers name the same controller and the same members, with what they 
       assert.equal(leaderCount, 6)
       const own = brokers.find((broker) => broker.id === id)!
       assert.equal(own.leaderCount, cluster.broker(id).engine.registry.leaderCount)
-      assert.equal(own.diskFreeBytes, 2 ** 40)
-      assert.equal(brokers.filter((broker) => broker.diskFreeBytes !== undefined).length, 1)
     }
   })
 })

@@ -36,7 +36,6 @@ export class FakeCluster implements ClusterView {
       state: 'alive',
       leaderCount: 0,
       replicaCount: 0,
-      diskFreeBytes: index === 0 ? 1_000_000 : undefined,
     }))
   }
 
@@ -78,6 +77,15 @@ const NO_GROUPS = new Proxy({} as Ports['groups'], {
   get: () => () => Promise.reject(new SynodError('no-leader', 'The fake cluster has no consumer groups.')),
 })
 
+const noStatistics = () => Promise.reject(new SynodError('no-leader', 'The fake cluster has no statistics.'))
+/** Tests of statistics use real brokers. */
+const NO_STATISTICS: Ports['statistics'] = {
+  topics: noStatistics,
+  rates: noStatistics,
+  histogram: noStatistics,
+  brokers: () => Promise.resolve(new Map()),
+}
+
 /** An in-memory cluster of three brokers, seen from broker 1. */
 export function fakePorts(brokerCount = 3): FakePorts {
   const log = new FakeLog()
@@ -87,6 +95,7 @@ export function fakePorts(brokerCount = 3): FakePorts {
     log,
     cluster,
     groups: NO_GROUPS,
+    statistics: NO_STATISTICS,
     access: openAccess(),
     audit: { record() {}, recordRefusal() {} },
     operations: new FakeOperations(ids),

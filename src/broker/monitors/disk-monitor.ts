@@ -16,6 +16,7 @@ export class DiskMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
   freeBytes: number | undefined
+  sizeBytes: number | undefined
   isFull = false
   #hasWarned = false
 
@@ -39,6 +40,7 @@ export class DiskMonitor {
     try {
       const space = await store.space()
       this.freeBytes = space.freeBytes
+      this.sizeBytes = space.sizeBytes
       this.isFull = space.full
       this.#hasWarned = false
       if (!this.#ticker.isStopped) fullDisk.update(space.full)

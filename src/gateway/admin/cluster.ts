@@ -5,6 +5,7 @@ import type { Endpoint, Route } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import type { RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
 import { brokerJson } from './to-json.ts'
 
@@ -47,16 +48,15 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       tags: ['cluster'],
       access: 'credentials',
       summary: 'List the brokers',
-      description: 'Lists all members, sorted by id. Removed brokers are not included.',
+      description:
+        'Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, ' +
+        'rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`.',
       responses: {
         200: jsonResponse('The brokers.', brokerListSchema),
         ...problems(),
       },
     },
-    handle: async (c) => {
-      const brokers = await c.env.ports.cluster.describe()
-      return c.json({ items: brokers.map(brokerJson) }, 200)
-    },
+    handle: async (c) => c.json({ items: await describeBrokers(c.env) }, 200),
   }),
   honoEndpoint({
     route: {
@@ -77,13 +77,12 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { broker: id } = c.req.valid('param')
-      const brokers = await c.env.ports.cluster.describe()
-      const broker = brokers.find((candidate) => String(candidate.id) === id)
+      const broker = (await describeBrokers(c.env)).find((candidate) => candidate.id === id)
       if (broker === undefined)
         throw new SynodError('not-found', `There is no broker '${id}'.`, {
           hint: 'List them with GET /v1/brokers.',
         })
-      return c.json(brokerJson(broker), 200)
+      return c.json(broker, 200)
     },
   }),
   probe({
@@ -124,6 +123,15 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => c.text(await c.env.options.metrics(), 200),
   }),
 ]
+
+async function describeBrokers({ ports, principal }: RequestContext) {
+  const [stats, brokers] = await Promise.all([ports.statistics.brokers(), ports.cluster.describe()])
+  // Rate and latency reveal the traffic of all topics.
+  const hidden = permits(principal.grants, 'observe')
+    ? {}
+    : { recordsPerSecond: undefined, latency: undefined }
+  return brokers.map((broker) => ({ ...brokerJson(broker, stats.get(broker.id)), ...hidden }))
+}
 
 interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
   readonly path: ProbePath

@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 
+import type { BrokerStats } from '../../statistics/port.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
 import type { Topic } from '../../types/topic.ts'
@@ -64,7 +65,14 @@ export function paxosJson(topic: Topic, partition: number, state: PaxosState): z
   }
 }
 
-export function brokerJson(broker: BrokerStatus): z.infer<typeof brokerSchema> {
+export function rateJson(recordsPerSecond: number): number {
+  return Math.round(recordsPerSecond * 100) / 100
+}
+
+export function brokerJson(
+  broker: BrokerStatus,
+  stats: Partial<BrokerStats> = {},
+): z.infer<typeof brokerSchema> {
   return {
     id: String(broker.id),
     url: broker.publicUrl,
@@ -75,7 +83,10 @@ export function brokerJson(broker: BrokerStatus): z.infer<typeof brokerSchema> {
     failureDomain: broker.failureDomain,
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,
-    diskFreeBytes: broker.diskFreeBytes,
+    diskFreeBytes: stats.diskFreeBytes,
+    diskSizeBytes: stats.diskSizeBytes,
+    recordsPerSecond: stats.recordsPerSecond && rateJson(stats.recordsPerSecond),
+    latency: stats.stages,
     disk: broker.disk,
     lag: broker.lag,
     reason: broker.reason,

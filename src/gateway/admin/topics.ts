@@ -1,13 +1,10 @@
 import { z } from '@hono/zod-openapi'
 
-import { patternsOf } from '../../access/grants.ts'
 import { authorOf } from '../../access/principal.ts'
-import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
-import { TOPIC_NAME, type Topic, type TopicQuery } from '../../types/topic.ts'
+import type { Topic } from '../../types/topic.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
-import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -18,16 +15,11 @@ import {
   TOPIC_MISSING,
   UNREACHABLE,
 } from '../api/responses.ts'
-import {
-  configChange,
-  topicChangeSchema,
-  topicListSchema,
-  topicSchema,
-  topicSpecSchema,
-} from '../api/schemas.ts'
+import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { etagOf, topicJson, topicSummaryJson } from './to-json.ts'
+import { etagOf, topicJson } from './to-json.ts'
+import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 
 const etagHeaders = responseHeaders.extend({
   ETag: z.string().describe('Identifies this revision of the topic, for If-Match.'),
@@ -42,30 +34,7 @@ const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
 const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
 
 export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
-    route: {
-      method: 'get',
-      path: '/v1/topics',
-      operationId: 'listTopics',
-      tags: ['topics'],
-      access: 'credentials',
-      summary: 'List topics, sorted by name',
-      description:
-        'Lists only the topics that the caller may see, without the live state of their partitions.',
-      request: { query: listQuery },
-      responses: {
-        200: jsonResponse('A page of topics.', topicListSchema),
-        ...problems('invalid-cursor'),
-      },
-    },
-    handle: (c) => {
-      const { prefix = '', limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
-      const after = pageToken === undefined ? '' : decodePageToken(pageToken, TOPIC_NAME)
-      const found = listVisible(c.env, { prefix, after, limit: limit + 1 })
-      const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
-      return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
-    },
-  }),
+  LIST_TOPICS_ENDPOINT,
   honoEndpoint({
     route: {
       method: 'put',
@@ -192,19 +161,6 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     },
   }),
 ]
-
-/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
-function listVisible({ ports, principal }: RequestContext, query: TopicQuery): readonly Topic[] {
-  if (permits(principal.grants, 'observe')) return ports.topics.list(query)
-  const found = patternsOf(principal.grants, ['read', 'produce', 'manage']).flatMap((pattern) => {
-    const stem = pattern.replace('*', '')
-    const prefix = stem.startsWith(query.prefix) ? stem : query.prefix
-    if (!prefix.startsWith(stem)) return []
-    if (stem !== pattern) return ports.topics.list({ ...query, prefix })
-    return ports.topics.list({ ...query, prefix, limit: 1 }).filter(({ name }) => name === pattern)
-  })
-  return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
-}
 
 async function describe({ ports }: RequestContext, topic: Topic) {
   return topicJson(topic, await ports.topics.describe(topic))

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { bounded, brokerIdSchema, count, partitionNumber, time, topicNameSchema } from './schemas.ts'
+import { currentRate, stageLatenciesSchema } from './statistics-schemas.ts'
 
 const replicaSchema = z
   .object({
@@ -50,7 +51,10 @@ export const brokerSchema = z
       .describe('A rack or zone. The replicas of a partition are spread across failure domains.'),
     leaderCount: count('The number of partitions that the broker leads.'),
     replicaCount: count('The number of replicas that the broker holds.'),
-    diskFreeBytes: count('Reported only for the responding broker.').optional(),
+    diskFreeBytes: count('Free space on the disk of the data folder.').optional(),
+    diskSizeBytes: count('The size of that disk.').optional(),
+    recordsPerSecond: currentRate.optional(),
+    latency: stageLatenciesSchema.optional(),
     disk: z
       .enum(['ok', 'full', 'stalled'])
       .optional()

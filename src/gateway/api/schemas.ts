@@ -165,16 +165,14 @@ export const topicSchema = z
   })
   .openapi('Topic')
 
-export const topicSummarySchema = z
-  .object({
-    name: topicNameSchema,
-    id: z.string(),
-    partitionCount: count('The number of partitions.', { min: 1 }),
-    replicationFactor: count('Replicas per partition.', { min: 1 }),
-    config: topicConfigSchema,
-    createdAt: time('When the topic was created.'),
-  })
-  .openapi('TopicSummary')
+export const topicSummarySchema = z.object({
+  name: topicNameSchema,
+  id: z.string(),
+  partitionCount: count('The number of partitions.', { min: 1 }),
+  replicationFactor: count('Replicas per partition.', { min: 1 }),
+  config: topicConfigSchema,
+  createdAt: time('When the topic was created.'),
+})
 
 /** One page of a list. */
 export function listSchema<Item extends z.ZodType>(item: Item) {
@@ -186,8 +184,6 @@ export function listSchema<Item extends z.ZodType>(item: Item) {
       .describe('The `pageToken` for the next page. Omitted on the last page.'),
   })
 }
-
-export const topicListSchema = listSchema(topicSummarySchema).openapi('TopicList')
 
 export const receiptSchema = z
   .object({

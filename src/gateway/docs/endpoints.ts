@@ -8,6 +8,7 @@ import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
+import { STATISTICS_ENDPOINTS } from '../admin/statistics.ts'
 import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
@@ -41,6 +42,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   SEEK_ENDPOINT,
   ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
+  ...STATISTICS_ENDPOINTS,
   ...OPERATION_ENDPOINTS,
   ...CALLER_ENDPOINTS,
   ...BROWSER_ENDPOINTS,

@@ -19,6 +19,7 @@ import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
+import { RateHistory } from './rate-history.ts'
 import type { ReadLimits, ReadAhead } from './read-ahead.ts'
 import { Replica } from '../replica/replica.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
@@ -59,6 +60,7 @@ export class Partition implements HostedGroup {
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
   readonly #ownLag: OwnLag
+  #rates: RateHistory
   #stampedMs: number
   #notifiedHighWatermark: number
   #stopError: SynodError | undefined
@@ -70,6 +72,7 @@ export class Partition implements HostedGroup {
     this.#cache = cache.open()
     this.#machine = new RecordMachine(config)
     this.#machine.restore(options.rows, applied)
+    this.#rates = new RateHistory(applied.lastAppendedAtMs)
     this.#stampedMs = applied.lastAppendedAtMs
     this.#notifiedHighWatermark = applied.nextOffset
     const { clock } = host.loop
@@ -85,7 +88,10 @@ export class Partition implements HostedGroup {
         applied: (entry, result) => this.#applied(entry, result),
         turnEnded: () => this.#turnEnded(),
         roleChanged: options.onLeaderChange,
-        wasReset: () => this.#cache.clear(),
+        wasReset: () => {
+          this.#cache.clear()
+          this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
+        },
         dueMs: () => this.#trimming.dueMs,
       },
     })
@@ -104,6 +110,10 @@ export class Partition implements HostedGroup {
 
   get isBeyondMaxLag(): boolean {
     return this.#ownLag.isBeyondMaxLag
+  }
+
+  get rates(): RateHistory {
+    return this.#rates
   }
 
   configure(config: TopicConfig): void {
@@ -156,17 +166,28 @@ export class Partition implements HostedGroup {
   async offsetAt(timeMs: number): Promise<number> {
     const { host, time } = this.#shared
     const nowMs = time.nowMs()
-    const timeOf = ({ baseOffset, appendedAtMs }: OffsetMark) =>
-      this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
+    const timeOf = (mark: OffsetMark) => this.#timeOf(mark, nowMs)
     const find = () => this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
     const end = this.highWatermark
     let mark = await find()
     if (mark === undefined && end > this.logStart) {
       // The newest batches may match, but may not be in the index yet.
-      await this.#onceIndexed(end - 1, () => host.store.readMarks(this.group, end - 1, 1))
+      await this.marks(end - 1, 1)
       mark = await find()
     }
     return Math.max(this.logStart, Math.min(mark?.baseOffset ?? end, this.highWatermark))
+  }
+
+  /** The batches from the one that holds a committed offset, with times that never fall. */
+  async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+    const { host, time } = this.#shared
+    const marks = await this.#onceIndexed(offset, () => host.store.readMarks(this.group, offset, countMax))
+    const nowMs = time.nowMs()
+    return marks.map((mark) => ({ ...mark, appendedAtMs: this.#timeOf(mark, nowMs) }))
+  }
+
+  #timeOf({ baseOffset, appendedAtMs }: OffsetMark, nowMs: number): number {
+    return this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
   }
 
   /**
@@ -235,6 +256,7 @@ export class Partition implements HostedGroup {
 
   #applied(entry: Entry, result: AppliedBatch): void {
     if (result.kind !== 'appended') return
+    this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
     const body = this.#shared.cache.bodyOf(entry.body)
     this.#cache.add(committedBatch(body, result.baseOffset, placeOf(entry)))
   }

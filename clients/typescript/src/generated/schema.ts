@@ -12,8 +12,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List topics, sorted by name
-         * @description Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+         * List topics
+         * @description Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
          */
         get: operations["listTopics"];
         put?: never;
@@ -545,7 +545,7 @@ export interface paths {
         };
         /**
          * List the brokers
-         * @description Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+         * @description Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
          */
         get: operations["listBrokers"];
         put?: never;
@@ -652,6 +652,46 @@ export interface paths {
          * @description Returns the counters, gauges and histograms of this broker only. Needs `observe`.
          */
         get: operations["getMetrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/rates": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the records stored per second in the last minutes
+         * @description Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+         */
+        get: operations["getRates"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/histogram": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Count the records of a topic over time
+         * @description Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["getHistogram"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1952,6 +1992,7 @@ export interface components {
             items: components["schemas"]["TopicSummary"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
+            totals?: components["schemas"]["TopicTotals"];
         };
         TopicSummary: {
             /**
@@ -1977,6 +2018,7 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             createdAt: string;
+            stats?: components["schemas"]["TopicStats"];
         };
         TopicConfig: {
             /**
@@ -2036,6 +2078,59 @@ export interface components {
             partitioner: "crc32" | "murmur2";
             /** @description A closed topic takes no more records. */
             closed: boolean;
+        };
+        /** @description Only with `stats=true`. The sums are omitted if no replica of some partition responds. */
+        TopicStats: {
+            /** @description The leader of each partition, or null if none is known. */
+            leaders: (string | null)[];
+            /**
+             * Format: int64
+             * @description The number of retained records.
+             */
+            records?: number;
+            /**
+             * Format: int64
+             * @description The size of one replica of each partition.
+             */
+            sizeBytes?: number;
+            /**
+             * Format: double
+             * @description Records stored per second, over the last 5 to 10 seconds.
+             */
+            recordsPerSecond?: number;
+        };
+        /** @description Only with `stats=true`. Covers the topics of all pages. */
+        TopicTotals: {
+            /**
+             * Format: int64
+             * @description The number of topics.
+             */
+            topics: number;
+            /**
+             * Format: int64
+             * @description The number of their partitions.
+             */
+            partitions: number;
+            /**
+             * Format: int64
+             * @description Partitions that the sums omit, because none of their replicas responded.
+             */
+            missingPartitions: number;
+            /**
+             * Format: int64
+             * @description The number of retained records.
+             */
+            records: number;
+            /**
+             * Format: int64
+             * @description The size of one replica of each partition.
+             */
+            sizeBytes: number;
+            /**
+             * Format: double
+             * @description Records stored per second, over the last 5 to 10 seconds.
+             */
+            recordsPerSecond: number;
         };
         Topic: {
             /**
@@ -2995,9 +3090,20 @@ export interface components {
             replicaCount: number;
             /**
              * Format: int64
-             * @description Reported only for the responding broker.
+             * @description Free space on the disk of the data folder.
              */
             diskFreeBytes?: number;
+            /**
+             * Format: int64
+             * @description The size of that disk.
+             */
+            diskSizeBytes?: number;
+            /**
+             * Format: double
+             * @description Records stored per second, over the last 5 to 10 seconds.
+             */
+            recordsPerSecond?: number;
+            latency?: components["schemas"]["StageLatencies"];
             /**
              * @description Whether the broker’s disk accepts writes. Omitted for a dead broker.
              * @enum {string}
@@ -3017,6 +3123,41 @@ export interface components {
                 ms: number;
             };
         };
+        /**
+         * @description The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
+         *
+         *     - `queue`: Time that the oldest record of a batch waited to be proposed.
+         *     - `journal`: Time to write and sync one journal batch.
+         *     - `replication`: Time from proposal to apply at the leader (sampled).
+         *     - `apply`: Time to apply one batch of chosen entries to the state machine.
+         *     - `append`: Time from an append request to its receipt, including forwarding.
+         *     - `fanOut`: Time from reading records for a subscriber to writing them to its socket.
+         */
+        StageLatencies: {
+            queue?: components["schemas"]["Latency"];
+            journal?: components["schemas"]["Latency"];
+            replication?: components["schemas"]["Latency"];
+            apply?: components["schemas"]["Latency"];
+            append?: components["schemas"]["Latency"];
+            fanOut?: components["schemas"]["Latency"];
+        };
+        Latency: {
+            /**
+             * Format: int64
+             * @description The number of measurements.
+             */
+            count: number;
+            /**
+             * Format: double
+             * @description The median, in milliseconds.
+             */
+            p50Ms: number;
+            /**
+             * Format: double
+             * @description The 99th percentile, in milliseconds.
+             */
+            p99Ms: number;
+        };
         Health: {
             /** @enum {string} */
             status: "ok" | "unavailable";
@@ -3024,6 +3165,71 @@ export interface components {
             reason?: string;
             /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
             clockWarning?: string;
+        };
+        Rates: {
+            /**
+             * Format: date-time
+             * @description The start of the first step.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            from: string;
+            /**
+             * Format: date-time
+             * @description The end of the last step, at most one step ago.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            to: string;
+            /**
+             * Format: int64
+             * @description The length of a step.
+             */
+            stepMs: number;
+            /**
+             * Format: date-time
+             * @description Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            completeFrom: string;
+            /**
+             * Format: int64
+             * @description Partitions that are not counted, because none of their replicas responded.
+             */
+            missingPartitions: number;
+            series: components["schemas"]["RateSeries"][];
+        };
+        RateSeries: {
+            /** @description The id of the broker, or the name of the topic. */
+            name: string;
+            /**
+             * Format: double
+             * @description Records stored per second, over the last 5 to 10 seconds.
+             */
+            current: number;
+            /** @description One value per complete step, oldest first. */
+            values: number[];
+        };
+        Histogram: {
+            /**
+             * Format: date-time
+             * @description The start of the first bucket.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            from: string;
+            /**
+             * Format: date-time
+             * @description The exclusive end of the last bucket, which may be shorter than the others.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            to: string;
+            /**
+             * Format: int64
+             * @description The length of a bucket.
+             */
+            bucketMs: number;
+            /** @description One count per bucket, oldest first. */
+            counts: number[];
+            /** @description Partitions that are not counted, because none of their replicas responded. */
+            missingPartitions: number[];
         };
         Operation: {
             /**
@@ -3564,6 +3770,12 @@ export interface operations {
                 limit?: number;
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: string;
+                /** @description List only names that contain this text, in any case. */
+                search?: string;
+                /** @description `activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values change, so a topic can appear on two pages or on none. */
+                sort?: "name" | "activity" | "records" | "size";
+                /** @description `true` adds `stats` to each topic, and `totals` to the page. */
+                stats?: "true" | "false";
             };
             header?: never;
             path?: never;
@@ -8795,6 +9007,190 @@ export interface operations {
             };
             /** @description `rate-limited` */
             429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getRates: {
+        parameters: {
+            query?: {
+                /** @description `broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics. */
+                by?: "broker" | "topic";
+                /** @description Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. */
+                topics?: string;
+                /** @description How far back the series reach. */
+                minutes?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The rates. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Rates"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getHistogram: {
+        parameters: {
+            query?: {
+                /** @description The start of the range. Default: the time of the first record, rounded down to a round bucket length. */
+                from?: string;
+                /** @description The exclusive end of the range. Default: just after the last record. */
+                to?: string;
+                /** @description The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. */
+                buckets?: number;
+                /** @description Count only this partition. */
+                partition?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The counts. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Histogram"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `partition-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
                 headers: {
                     [name: string]: unknown;
                 };
