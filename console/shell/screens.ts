@@ -19,5 +19,9 @@ export const SCREENS: readonly Screen[] = [
 
   // { path: /^groups$/ }, { path: /^groups\/([^/]+)\/([^/]+)$/ }, { path: /^brokers$/ }, { path: /^brokers\/(\d+)$/ }
 
-  // { path: /^learn(?:\/(\d))?$/, isStandalone: true, load: async () => (await import('../learn/learn.tsx')).Learn },
+  {
+    path: /^learn(?:\/([1-9]))?$/,
+    isStandalone: true,
+    load: async () => (await import('../learn/learn.tsx')).Learn,
+  },
 ]

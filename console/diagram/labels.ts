@@ -1,0 +1,120 @@
+export interface Point {
+  readonly x: number
+  readonly y: number
+}
+
+export interface Box extends Point {
+  readonly width: number
+  readonly height: number
+}
+
+export type Line = readonly [Point, Point]
+
+export const LINE_HEIGHT = 14
+/** A line that is closer than this to a label could be mistaken for the one that it names. */
+const NEAR = 14
+
+/** An estimate for 12 px type that is generous enough for the usual system fonts. */
+export function textWidth(text: string, isBold = false): number {
+  let width = 0
+  for (const letter of text) width += /[ijlftr .,:]/.test(letter) ? 4.2 : /[mw…]/.test(letter) ? 11 : 7.4
+  return isBold ? width * 1.08 : width
+}
+
+export function overlaps(a: Box, b: Box): boolean {
+  return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height
+}
+
+/** Wider by `margin` on both sides. */
+function grown(box: Box, margin: number): Box {
+  return { ...box, x: box.x - margin, width: box.width + 2 * margin }
+}
+
+function boundsOf(boxes: readonly Box[]): Box {
+  const from = { x: Math.min(...boxes.map(({ x }) => x)), y: Math.min(...boxes.map(({ y }) => y)) }
+  const to = {
+    x: Math.max(...boxes.map(({ x, width }) => x + width)),
+    y: Math.max(...boxes.map(({ y, height }) => y + height)),
+  }
+  return boxAround([from, to], 0)
+}
+
+export function boxAround([a, b]: Line, margin: number): Box {
+  const [x, y] = [Math.min(a.x, b.x) - margin, Math.min(a.y, b.y) - margin]
+  return { x, y, width: Math.abs(a.x - b.x) + 2 * margin, height: Math.abs(a.y - b.y) + 2 * margin }
+}
+
+export function pointOn([a, b]: Line, part: number): Point {
+  return { x: a.x + (b.x - a.x) * part, y: a.y + (b.y - a.y) * part }
+}
+
+function crosses(line: Line, box: Box): boolean {
+  if (!overlaps(boxAround(line, 0.5), box)) return false
+  const [a, b] = line
+  const sides = [box.x, box.x + box.width].flatMap((x) =>
+    [box.y, box.y + box.height].map((y) => Math.sign((b.x - a.x) * (y - a.y) - (b.y - a.y) * (x - a.x))),
+  )
+  return sides.some((side) => side !== sides[0])
+}
+
+/** Places for a label that touch a line without covering it, the best ones first. */
+export function placesBeside(line: Line, width: number): Box[] {
+  const [a, b] = line
+  const length = Math.hypot(b.x - a.x, b.y - a.y) || 1
+  const normal = { x: (a.y - b.y) / length, y: (b.x - a.x) / length }
+  const isSteep = Math.abs(normal.x) > 0.5
+  // How far the middle of the label must be from the line, so that its nearest corner stays clear.
+  const distance = (Math.abs(normal.x) * width + Math.abs(normal.y) * LINE_HEIGHT) / 2 + 3
+  return [0.4, 0.5, 0.3, 0.6, 0.2, 0.7, 0.12, 0.8, 0.88].flatMap((part) => {
+    const { x, y } = pointOn(line, part)
+    return [1, -1].map((side) => ({
+      x: x + (isSteep ? (side * distance) / Math.abs(normal.x) : 0) - width / 2,
+      y: y - (isSteep ? 0 : (side * distance) / Math.abs(normal.y || 1)) - LINE_HEIGHT / 2,
+      width,
+      height: LINE_HEIGHT,
+    }))
+  })
+}
+
+/** Hands out room for labels. A label never covers another label or a solid shape, and avoids lines where it can. */
+export class LabelSpace {
+  readonly #bounds: Box
+  readonly #solids: Box[]
+  readonly #lines: readonly Line[]
+
+  constructor(bounds: Box, solids: readonly Box[], lines: readonly Line[]) {
+    this.#bounds = bounds
+    this.#solids = [...solids]
+    this.#lines = lines
+  }
+
+  /**
+   * Takes the earliest of the places that the fewest lines cross, at most `crossingsMax`. Among those, it prefers one
+   * that is near few lines, so that the reader sees which line the label belongs to.
+   */
+  take(places: readonly Box[], crossingsMax: number): Box | undefined {
+    const reach = boundsOf(places.map((place) => grown(place, NEAR)))
+    const solids = this.#solids.filter((solid) => overlaps(solid, reach))
+    const lines = this.#lines.filter((line) => crosses(line, reach))
+    let best: Box | undefined
+    let lowestCost = Infinity
+    for (const place of places) {
+      if (!this.#isInside(place) || solids.some((solid) => overlaps(solid, place))) continue
+      const crossings = lines.filter((line) => crosses(line, place)).length
+      const cost = crossings * 100 + lines.filter((line) => crosses(line, grown(place, NEAR))).length
+      if (crossings <= crossingsMax && cost < lowestCost) [best, lowestCost] = [place, cost]
+    }
+    if (best !== undefined) this.#solids.push(grown(best, 3))
+    return best
+  }
+
+  #isInside({ x, y, width, height }: Box): boolean {
+    const bounds = this.#bounds
+    return (
+      x >= bounds.x &&
+      y >= bounds.y &&
+      x + width <= bounds.x + bounds.width &&
+      y + height <= bounds.y + bounds.height
+    )
+  }
+}

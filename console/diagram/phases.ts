@@ -1,0 +1,84 @@
+import { durationText } from '../ui/format.ts'
+import type { DiagramEvent } from './events.ts'
+import { shortEntries } from './words.ts'
+
+type Title = 'Accept' | 'Silence' | 'Pre-vote' | 'Promise' | 'Synchronize'
+
+export interface Phase {
+  readonly title: Title
+  readonly detail: string
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+type Start = Omit<Phase, 'toMs'>
+type Leads = readonly { readonly broker: number; readonly fromMs: number; readonly toMs: number }[]
+
+const SILENCE_MIN_MS = 100
+
+/** Divides the time into the phases of the protocol. Each lasts until the next one begins. */
+export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: number): Phase[] {
+  const starts: Start[] = []
+  for (const [index, event] of events.entries()) {
+    const begun = phaseBegunBy(event, leads)
+    if (begun === undefined || event.atMs >= toMs) continue
+    const [title, detail] = begun
+    // A leader that is cut off does not stop, so only the pause before the pre-vote shows the silence.
+    const pauseFromMs = events[index - 1]?.atMs ?? event.atMs
+    if (
+      title === 'Pre-vote' &&
+      event.atMs - pauseFromMs > SILENCE_MIN_MS &&
+      !/Silence|Pre-vote/.test(starts.at(-1)?.title ?? '')
+    )
+      starts.push({ title: 'Silence', detail: '', fromMs: pauseFromMs })
+    if (starts.at(-1)?.fromMs === event.atMs && starts.at(-1)?.title !== title) starts.pop()
+    const last = starts.at(-1)
+    if (last?.title !== title) starts.push({ title, detail, fromMs: event.atMs })
+    else if (event.kind === 'role' && title === 'Promise')
+      starts[starts.length - 1] = { ...last, detail: 'competing ballots' }
+    else if (title === 'Accept' && detail !== last.detail)
+      starts[starts.length - 1] = { ...last, detail: 'several slots' }
+  }
+  return starts.map((start, index) => {
+    const endMs = starts[index + 1]?.fromMs ?? toMs
+    return { ...start, toMs: endMs, detail: start.detail || durationText(endMs - start.fromMs) }
+  })
+}
+
+/** The title and the detail. Without a detail, the phase shows its duration. */
+function phaseBegunBy(event: DiagramEvent, leads: Leads): [Title, string] | undefined {
+  const { atMs } = event
+  const isLeading = leads.some(
+    (lead) => lead.broker === event.broker && lead.fromMs <= atMs && atMs <= lead.toMs,
+  )
+  switch (event.kind) {
+    case 'down':
+      return isLeading ? ['Silence', ''] : undefined
+    case 'role':
+      if (event.role === 'candidate') return ['Promise', `ballot ${event.ballot}`]
+      return event.role === 'leader' ? ['Synchronize', 'equal logs'] : undefined
+    case 'syncing':
+      return isLeading && event.ballot === '0' ? acceptOf(event) : undefined
+    case 'sent':
+    case 'received':
+      if (event.message === 'accept')
+        return event.kind === 'sent' || !isTraced(leads, event.peer) ? acceptOf(event) : undefined
+      if (event.kind === 'received') return undefined
+      if (event.message === 'preVote') return ['Pre-vote', 'not binding']
+      if (event.message === 'prepare' && isLeading) return ['Synchronize', 'equal logs']
+      return event.message === 'syncRequired' || event.message === 'syncRequest'
+        ? ['Synchronize', 'equal logs']
+        : undefined
+    default:
+      return undefined
+  }
+}
+
+function acceptOf(slots: Parameters<typeof shortEntries>[0]): [Title, string] {
+  return ['Accept', `${slots.values ? 'record ' : ''}${shortEntries(slots)}`]
+}
+
+/** The events of a leader from before the trace may be gone, because they were in its memory. */
+function isTraced(leads: Leads, broker: number): boolean {
+  return !leads.some((lead) => lead.broker === broker && lead.fromMs === -Infinity)
+}

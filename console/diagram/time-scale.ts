@@ -1,0 +1,91 @@
+import type { Span } from './scene.ts'
+
+/** The length of a folded stretch, in pixels. */
+const FOLD_LENGTH = 40
+/** A stretch without activity is folded if it is longer than this, or than a quarter of all activity. */
+const IDLE_MAX_MS = 20
+/** A single write or message is folded if it takes longer than this. */
+const BUSY_MAX_MS = 250
+
+export interface Fold extends Span {
+  /** The position of its middle. */
+  readonly at: number
+}
+
+export interface TimeScale {
+  /** The position of a time, from 0 to `length`. It never decreases. */
+  readonly at: (ms: number) => number
+  readonly length: number
+  readonly folds: readonly Fold[]
+}
+
+export interface ScaleRequest {
+  /** Everything that is drawn. Time that none of them covers is idle. */
+  readonly spans: readonly Span[]
+  /** Stretches that need room for a title. They must not overlap, and their ends must be ends of `spans`. */
+  readonly minimums: readonly (Span & { readonly length: number })[]
+  /** The length to fill. The scale is longer only if the activity would get less than `busyLengthMin`. */
+  readonly length: number
+  readonly busyLengthMin: number
+}
+
+/** Maps time to position: in proportion while something happens, and folded to a fixed length while nothing does. */
+export function timeScale({ spans, minimums, length, busyLengthMin }: ScaleRequest): TimeScale {
+  const times = [...new Set(spans.flatMap((span) => [span.fromMs, span.toMs]))].sort((a, b) => a - b)
+  const gaps = gapsBetween(times, spans)
+  const drawnMs = sum(gaps.map((gap) => (gap.isFolded ? 0 : gap.toMs - gap.fromMs)))
+  const groups = minimums.map((minimum) => ({
+    length: minimum.length,
+    members: gaps.flatMap((gap, index) =>
+      gap.fromMs >= minimum.fromMs && gap.toMs <= minimum.toMs ? [index] : [],
+    ),
+  }))
+
+  const lengthsFor = (busyLength: number): number[] => {
+    const lengths = gaps.map((gap) =>
+      gap.isFolded ? FOLD_LENGTH : ((gap.toMs - gap.fromMs) / drawnMs) * busyLength,
+    )
+    for (const group of groups) {
+      const stretch = group.length / sum(group.members.map((index) => lengths[index]!))
+      if (stretch > 1) for (const index of group.members) lengths[index]! *= stretch
+    }
+    return lengths
+  }
+  let [low, high] = [Math.max(1, busyLengthMin), Math.max(busyLengthMin, length)]
+  while (high - low > 0.5) {
+    const middle = (low + high) / 2
+    if (sum(lengthsFor(middle)) > length) high = middle
+    else low = middle
+  }
+
+  const positions = [0]
+  for (const each of lengthsFor(low)) positions.push(positions.at(-1)! + each)
+  const at = (ms: number): number => {
+    const index = gaps.findIndex((gap) => ms <= gap.toMs)
+    const gap = gaps[index]
+    if (gap === undefined) return positions.at(-1)!
+    const part = Math.max(0, (ms - gap.fromMs) / (gap.toMs - gap.fromMs))
+    return positions[index]! + part * (positions[index + 1]! - positions[index]!)
+  }
+  const folds = gaps
+    .filter((gap) => gap.isFolded)
+    .map(({ fromMs, toMs }) => ({ fromMs, toMs, at: at((fromMs + toMs) / 2) }))
+  return { at, length: positions.at(-1)!, folds }
+}
+
+function gapsBetween(times: readonly number[], spans: readonly Span[]) {
+  const gaps = times.slice(1).map((toMs, index) => {
+    const fromMs = times[index]!
+    return { fromMs, toMs, isBusy: spans.some((span) => span.fromMs <= fromMs && span.toMs >= toMs) }
+  })
+  const busyMs = sum(gaps.map((gap) => (gap.isBusy ? gap.toMs - gap.fromMs : 0)))
+  const idleMaxMs = Math.min(IDLE_MAX_MS, Math.max(2, busyMs / 4))
+  return gaps.map((gap) => ({
+    ...gap,
+    isFolded: gap.toMs - gap.fromMs > (gap.isBusy ? BUSY_MAX_MS : idleMaxMs),
+  }))
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, each) => total + each, 0)
+}

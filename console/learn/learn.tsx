@@ -1,0 +1,187 @@
+import { useMemo, useRef } from 'preact/hooks'
+import { MessageDiagram } from '../diagram/message-diagram.tsx'
+import { ReplayControls, useReplay } from '../diagram/replay.tsx'
+import { hueOf } from '../ui/brokers.tsx'
+import { Button, CopyButton } from '../ui/controls.tsx'
+import { PageHead } from '../ui/layout.tsx'
+import { ROOT } from '../ui/links.ts'
+import { fragment, go, type ScreenProps } from '../ui/router.ts'
+import { BrokerCards } from './broker-cards.tsx'
+import { formatSituation, withDeed, type Deed, type Situation } from './lab/actions.ts'
+import { sceneOfRun, snapshotAt } from './lab/run.ts'
+import { Network, Producer, Settings } from './lab-controls.tsx'
+import { feedbackOf, runLesson, usualSituation, type Lesson } from './lesson.ts'
+import { LESSONS } from './lessons.ts'
+
+/** The pause between the end of a run and the reader's next action. The diagram folds it. */
+const PAUSE_MS = 60
+
+const lessonLink = (index: number): string => `${ROOT}learn/${index + 1}`
+
+export function Learn({ params: [number] }: ScreenProps) {
+  const index = Number(number || 1) - 1
+  return (
+    <div class="learn">
+      <PageHead
+        title="Learn Paxos by breaking it"
+        lead="The brokers on this page run the same code as real ones. Only time, network and disks are simulated."
+      />
+      <nav aria-label="Lessons">
+        {LESSONS.map(({ title }, at) => (
+          <a
+            href={lessonLink(at)}
+            aria-current={at === index ? 'page' : undefined}
+            aria-label={`${at + 1} ${title}`}
+          >
+            <b>{at + 1}</b> <span>{title}</span>
+          </a>
+        ))}
+      </nav>
+      <LessonView lesson={LESSONS[index]!} index={index} />
+    </div>
+  )
+}
+
+/** The address holds the whole state, so Back undoes an action, and every situation is a link. */
+function useLab(lesson: Lesson) {
+  const link = fragment.value
+  const run = useMemo(() => runLesson(lesson, link), [lesson, link])
+  const scene = useMemo(() => sceneOfRun(run), [run])
+  const replay = useReplay(scene)
+  const rewoundToMs = useRef<number>(undefined)
+  const open = (text: string): void => go(location.pathname + (text && `#${text}`))
+  const show = (situation: Situation): void => open(formatSituation(situation, usualSituation(lesson)))
+  const atMs = replay.atMs === Infinity ? scene.toMs + PAUSE_MS : replay.atMs
+  return {
+    run,
+    scene,
+    replay,
+    now: snapshotAt(run, replay.atMs),
+    isChanged: link !== '',
+    isFull: withDeed(run.situation, { kind: 'lose' }, atMs) === undefined,
+    act(deed: Deed): void {
+      const situation = withDeed(run.situation, deed, atMs)
+      if (situation === undefined) return
+      // A reader who has stopped the time may want to do several things at that moment.
+      const isHeld = replay.atMs !== Infinity && replay.pace === undefined && atMs !== rewoundToMs.current
+      show(situation)
+      replay.seek(atMs, isHeld ? undefined : 'quick')
+    },
+    adjust(change: Partial<Situation>): void {
+      show({ ...run.situation, ...change })
+      replay.seek(0, 'quick')
+    },
+    rewind(toMs: number): void {
+      rewoundToMs.current = toMs
+      open('')
+      replay.seek(toMs)
+    },
+    play(text: string, fromMs: number): void {
+      open(text)
+      replay.seek(fromMs, 'quick')
+    },
+  }
+}
+
+export type Lab = ReturnType<typeof useLab>
+
+function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
+  const lab = useLab(lesson)
+  const { scene, replay } = lab
+  const hue = (broker: number): string => hueOf(broker, scene.brokers)
+  return (
+    <div class="lesson">
+      <div class="lesson-text">
+        <div class="setting">
+          <h2>{lesson.title}</h2>
+          <Prose text={lesson.setting} />
+        </div>
+        <Prose text={lesson.story} />
+        <Question lesson={lesson} lab={lab} index={index} />
+      </div>
+      <div class="lab">
+        <div class="stage">
+          <div class="row">
+            <ReplayControls replay={replay} />
+            <Settings lesson={lesson} lab={lab} />
+            <span class="grow" />
+            {lab.isChanged && <Button onClick={() => lab.play('', Infinity)}>Start over</Button>}
+            <CopyButton text={() => location.href} label="Copy link" icon="link" look="" />
+          </div>
+          <MessageDiagram
+            scene={scene}
+            replay={replay}
+            hue={hue}
+            label={`Messages between the brokers: ${lesson.title}`}
+          />
+        </div>
+        {lab.isFull && (
+          <p class="note attention" role="status">
+            This experiment has reached its maximum length. Step back, or start over.
+          </p>
+        )}
+        <BrokerCards lab={lab} hue={hue} />
+        <div class="outside">
+          <Producer lab={lab} />
+          <Network lab={lab} />
+        </div>
+      </div>
+    </div>
+  )
+}
+
+function Question({ lesson, lab, index }: { lesson: Lesson; lab: Lab; index: number }) {
+  const { ask, how, rewindToMs, solution } = lesson.question
+  const feedback = lab.replay.atMs >= lab.scene.toMs ? feedbackOf(lesson, lab.run) : undefined
+  const next = LESSONS[index + 1]
+  const showSolution = (): void => {
+    const added = runLesson(lesson, solution).situation.actions.find(({ atMs }) =>
+      usualSituation(lesson).actions.every((action) => action.atMs !== atMs),
+    )
+    lab.play(solution, added?.atMs ?? 0)
+  }
+  return (
+    <div class="question panel">
+      <h3>
+        <span class="small faint">Try it</span>
+        <Marked text={ask} />
+      </h3>
+      <div role="status">
+        {feedback === undefined ? <p class="muted">{how}</p> : <Prose text={feedback} />}
+      </div>
+      <div class="row">
+        {feedback === undefined && rewindToMs !== undefined && (
+          <Button look="primary" onClick={() => lab.rewind(rewindToMs)}>
+            Rewind
+          </Button>
+        )}
+        {feedback === undefined && <Button onClick={showSolution}>Show me</Button>}
+        {next && (
+          <a class={feedback === undefined ? 'button plain' : 'button primary'} href={lessonLink(index + 1)}>
+            {feedback === undefined ? 'Skip' : `Next: ${next.title}`}
+          </a>
+        )}
+      </div>
+    </div>
+  )
+}
+
+function Marked({ text }: { text: string }) {
+  return (
+    <span>
+      {text
+        .split('**')
+        .map((part, index) =>
+          index % 2 === 0 ? part : <b class={part.length === 1 ? 'record' : ''}>{part}</b>,
+        )}
+    </span>
+  )
+}
+
+function Prose({ text }: { text: string }) {
+  return (
+    <p class="prose">
+      <Marked text={text} />
+    </p>
+  )
+}

@@ -1,0 +1,220 @@
+import { majority } from '../../src/types/majority.ts'
+import { listText } from '../ui/format.ts'
+import type { Run } from './lab/run.ts'
+import { chosenIn, conflictIn, holdersOf, isUp, leadersIn, type Snapshot } from './lab/snapshot.ts'
+import type { Lesson } from './lesson.ts'
+
+const upCount = (end: Snapshot): number => end.brokers.filter(isUp).length
+const isChosen = (end: Snapshot, value: string): boolean => chosenIn(end).flat().includes(value)
+const countOf = ({ situation }: Run, kind: string): number =>
+  situation.actions.filter((action) => action.kind === kind).length
+
+const ELECT: Lesson = {
+  title: 'Elect a leader',
+  setting:
+    'Three servers, called **brokers**, must keep the same list of records, the **log**, even if one of them crashes. So they let one broker at a time decide the order: the **leader**.',
+  story:
+    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**. The others answer with a **promise** to ignore all lower ballots from now on. With its own promise and that of broker 2, it has a **majority**, more than half of all brokers, and leads without waiting for broker 3. Then it **synchronizes** its **followers**: it makes their logs equal to its own.',
+  size: 3,
+  script: '',
+  question: {
+    ask: 'Can the last broker that is left lead on its own?',
+    how: 'Kill the leader and watch. Then kill the next leader.',
+    solution: 'kill1@100,kill2@1400',
+    feedback: (end) =>
+      upCount(end) === 1 && leadersIn(end).length === 0
+        ? 'No. A broker cannot tell a dead neighbour from a broken cable. If it led alone, the other two might be alive and have a leader of their own, and there would be two different logs. Only one group can be more than half, so demanding a majority rules that out.'
+        : undefined,
+  },
+}
+
+const STORE: Lesson = {
+  title: 'Store a record',
+  setting:
+    'A **producer** is a program that sends records and wants to hear that they are safe. Broker 1 leads, and broker 3 has a slow disk today.',
+  story:
+    'The leader gives record **a** the next place in the log, **slot** 1, and sends **accept**. Each broker writes **a** to its disk, and the followers answer **accepted**. As soon as a majority has it on disk, **a** is **chosen**: it will stay in slot 1 forever. Only then does the producer hear “stored”, here after 14 ms. The leader does not wait for the slow disk.',
+  size: 3,
+  prelude: 'slow3@-100',
+  script: 'propose:a@2',
+  question: {
+    ask: 'What if the leader’s disk is the only fast one?',
+    how: 'Slow down the disk of broker 2 as well, and send another record.',
+    solution: 'propose:a@2,slow2@100,propose:b@150',
+    feedback: (end) => {
+      const slow = end.requests.find(({ answer, tookMs = 0 }) => answer === 'stored' && tookMs > 30)
+      return (
+        slow &&
+        `Now the producer waits: **${slow.value}** took ${slow.tookMs} ms. One copy is not enough, because the other two brokers could elect a leader without ever seeing it. With two copies, any two brokers include one that has the record.`
+      )
+    },
+  },
+}
+
+const KILL: Lesson = {
+  title: 'Kill the leader',
+  setting:
+    'The worst moment for a crash: the message to broker 2 is lost, so only brokers 1 and 3 have **a**. The producer hears “stored”, and the leader dies before the followers know that **a** is chosen.',
+  story:
+    'After a second of silence, broker 2 checks with a **pre-vote** that broker 3 misses the leader too, and runs with a higher ballot. Broker 2 has never seen **a**. But a promise also reports what is in the sender’s log, and a new leader must take that over, so **a** survives. This is no luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
+  size: 3,
+  prelude: 'lose@-1',
+  script: 'propose:a@2,kill1@19',
+  question: {
+    ask: 'Can you make **a** disappear?',
+    how: 'Kill and start any brokers that you like, until there is a new leader.',
+    solution: 'propose:a@2,kill1@19,kill2@1300,start1@1400',
+    feedback: (end, run) => {
+      const [leader] = leadersIn(end)
+      const hasTried = countOf(run, 'kill') > 1 && end.requests[0]?.answer === 'stored'
+      return hasTried &&
+        leader?.log[0]?.value === 'a' &&
+        run.history.some(
+          (each) => each.atMs > 19 && leadersIn(each).some(({ promised }) => promised !== '1.2.2'),
+        )
+        ? `You can’t. Broker ${leader.id} leads now, and **a** is still in slot 1. Every leader needs promises from two brokers, at most one broker lacks **a**, and so every leader hears of it.`
+        : undefined
+    },
+  },
+}
+
+const DUEL: Lesson = {
+  title: 'Two candidates at once',
+  setting:
+    'The leader has died. Random delays usually let one broker go first, but this time both survivors become **candidates** at the same moment. Read their ballots from the middle: 1.2.3 is round 2, started by broker 3.',
+  story:
+    'Both pick round 2, so the broker’s number breaks the tie: 1.2.3 is higher than 1.2.2. Broker 3 has already promised its own ballot, and **rejects** the lower one. Broker 2 sees a higher ballot than its own, gives up, and promises. A broker never goes back on a promise, which is why it writes each one to disk before it answers.',
+  size: 3,
+  prelude: 'propose:a@-1000',
+  script: 'kill1@2',
+  luck: [0.1, 0.25, 0],
+  question: {
+    ask: 'Broker 1 was the leader when it died. Does it take over again?',
+    how: 'Start broker 1, and watch what it has promised.',
+    solution: 'kill1@2,start1@1295',
+    feedback: (end) => {
+      const [first] = end.brokers
+      return first?.role === 'follower' && first.leader !== undefined && first.promised !== '1.1.1'
+        ? `No. Its ballot, 1.1.1, is worthless now that a majority has promised a higher one. It promises ${first.promised} too, and follows broker ${first.leader}. Ballots only go up, so an old leader can never overrule a newer one.`
+        : undefined
+    },
+  },
+}
+
+const ONE_COPY: Lesson = {
+  title: 'A record with only one copy',
+  setting:
+    'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. One of three brokers has **b**, and the producer has no answer.',
+  story:
+    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That breaks no promise: **b** was only accepted, never chosen. No reader has seen it, and the producer never heard “stored”, so it knows that it must send **b** again.',
+  size: 3,
+  prelude: 'propose:a@-1000,lose@-1,lose@-1',
+  script: 'propose:b@2,kill1@12,start1@1295',
+  question: {
+    ask: 'Could **b** have survived?',
+    how: 'Rewind to the silence after the crash, and start broker 1 before the others hold their election.',
+    rewindToMs: 300,
+    solution: 'propose:b@2,kill1@12,start1@300',
+    feedback: (end) =>
+      isChosen(end, 'b') && end.requests[1]?.answer === 'unknown'
+        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. A producer therefore retries with an idempotency key, and Synod keeps the record once.'
+        : undefined,
+  },
+}
+
+const SPLIT: Lesson = {
+  title: 'The side without a majority',
+  setting:
+    'Five brokers, so a majority is three. No broker crashes, but the network splits: the leader and broker 2 are on one side, and brokers 3, 4 and 5 on the other.',
+  story:
+    'Broker 1 still believes that it leads, and takes **b**. It gets only two copies, so **b** is not chosen, and its producer keeps waiting. The other side has a majority: it elects broker 3 and chooses **c** for the same slot. For a moment there are two leaders, but only one of them can get anything chosen. Then broker 1 notices that it is cut off, and steps down.',
+  size: 5,
+  prelude: 'propose:a@-1000',
+  script: 'cut12-345@2,propose:b@6,propose:c@1200',
+  question: {
+    ask: 'Slot 2 holds **b** on one side and **c** on the other. Which one stays?',
+    how: 'Restore all links.',
+    solution: 'cut12-345@2,propose:b@6,propose:c@1200,restore12345-12345@1695',
+    feedback: (end) =>
+      isChosen(end, 'c') && end.requests[1]?.answer === 'replaced' && holdersOf(end, 'b').length === 0
+        ? 'Record **c** stays, because it was chosen. Brokers 1 and 2 replace **b** with it, and the producer of **b** finally gets its answer: not stored. The small side could not write for a while, but it never said anything wrong.'
+        : undefined,
+  },
+}
+
+const AWAY: Lesson = {
+  title: 'A broker that was away',
+  setting:
+    'Broker 2 has been down for a while. The other two are a majority, and have chosen **a** and **b** without it.',
+  story:
+    'Record **c** is chosen without broker 2 as well. Then it starts, and its promise shows the leader an empty log. The leader sends **catch up**, and broker 2 **fetches** what it missed. That needs no vote, because chosen entries never change. After a second prepare and promise, it is synchronized and counts towards the majority again.',
+  size: 3,
+  prelude: 'kill2@-3000,propose:a@-2000,propose:b@-1500',
+  script: 'propose:c@2,start2@300',
+  question: {
+    ask: 'Can a broker with an empty log wipe out the others’ records?',
+    how: 'Rewind to before broker 2 returns. Kill broker 1, and only then start broker 2.',
+    rewindToMs: 100,
+    solution: 'propose:c@2,kill1@100,start2@200',
+    feedback: (end, { history }) => {
+      const [leader] = leadersIn(end)
+      const wasAtRisk = history.some(
+        ({ brokers: [one, two] }) => one?.role === 'down' && two?.role === 'follower' && two.log.length === 0,
+      )
+      return wasAtRisk && leader && holdersOf(end, 'b').includes(2)
+        ? `No. Broker 2 is not a majority on its own, and any partner has the records. Broker ${leader.id} leads now, and broker 2 has ${listText(end.brokers[1]!.log.map(({ value }) => `**${value}**`))}. Had broker 2 won the election, it would have had to take over its partner’s log first.`
+        : undefined
+    },
+  },
+}
+
+const HALF: Lesson = {
+  title: 'Why half is not enough',
+  setting:
+    'The number of brokers that must agree is called the **quorum**. In this lesson, one line of Synod’s code is replaced with a wrong one: the quorum is half of the brokers, two of four. Then the network splits down the middle.',
+  story:
+    'Brokers 1 and 2 are a quorum, and choose **b** for slot 2. Brokers 3 and 4 are a quorum too: they elect broker 3, whose promises show no trace of **b**, and choose **c** for slot 2. Both producers hear “stored”, and readers on the two sides see different logs. Two halves need not share a broker, so nothing carries the first decision to the second.',
+  size: 4,
+  quorum: 'half',
+  adjustable: ['quorum'],
+  prelude: 'propose:a@-1000',
+  script: 'cut12-34@2,propose1:b@6,propose3:c@1200',
+  question: {
+    ask: 'What does the right rule do in the same split?',
+    how: 'Switch the quorum to “More than half”. The same actions run again.',
+    solution: 'quorum:majority',
+    feedback: (end, { situation }) =>
+      situation.quorum === 'majority' &&
+      end.cuts.length > 0 &&
+      conflictIn(end) === 0 &&
+      leadersIn(end).length === 0
+        ? 'Neither side has three brokers, so neither chooses anything, and no producer hears “stored”. Paxos would rather stop than disagree. It also shows why clusters have odd sizes: four brokers survive only one failure, just like three.'
+        : undefined,
+  },
+}
+
+const FREE: Lesson = {
+  title: 'Your own cluster',
+  setting:
+    'Pick one to seven brokers, and do your worst. Step back to any moment to act in the middle of a round.',
+  story:
+    'Whatever you kill, cut, lose or slow down, two things hold. A slot never gets two chosen records, and a record that was reported as stored is in the log of every later leader. All that you can do is stop the cluster, and it continues as soon as a majority can talk again.',
+  size: 5,
+  adjustable: ['size'],
+  script: '',
+  question: {
+    ask: 'How many brokers can your cluster lose?',
+    how: 'Kill one broker after another, and send a record each time.',
+    solution: 'kill5@100,propose:a@150,kill4@250,propose:b@300,kill3@400,propose:c@450',
+    feedback: (end) => {
+      const size = end.brokers.length
+      const needed = majority(size)
+      const last = end.requests.at(-1)
+      return upCount(end) < needed && last !== undefined && last.answer !== 'stored'
+        ? `With ${upCount(end)} of ${size} left, **${last.value}** was not reported as stored. A majority of ${size} is ${needed}, so this cluster can lose ${size - needed || 'none'} and continue. Start the brokers again: all stored records are still there.`
+        : undefined
+    },
+  },
+}
+
+export const LESSONS: readonly Lesson[] = [ELECT, STORE, KILL, DUEL, ONE_COPY, SPLIT, AWAY, HALF, FREE]
