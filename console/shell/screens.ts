@@ -12,8 +12,8 @@ export interface Screen {
 export const SCREENS: readonly Screen[] = [
   // { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
 
-  // { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
-  // { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },
+  { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
+  { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },
 
   // { path: /^topics\/([^/]+)\/(\d+)$/, load: async () => (await import('../partition/partition.tsx')).Partition },
 

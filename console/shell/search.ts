@@ -27,10 +27,9 @@ const SOURCES: readonly Source[] = [
       : [{ kind: 'Record', title: text, href: recordLink(topic, partition, offset) }]
   },
   async (text, signal) => {
-    const { items } = await body(api.GET('/v1/topics', { params: { query: { limit: 1_000 } }, signal }))
-    return items
-      .filter(({ name }) => has(name, text))
-      .map(({ name }) => ({ kind: 'Topic', title: name, href: topicLink(name) }))
+    const query = { search: text, limit: PER_KIND_MAX }
+    const { items } = await body(api.GET('/v1/topics', { params: { query }, signal }))
+    return items.map(({ name }) => ({ kind: 'Topic', title: name, href: topicLink(name) }))
   },
   async (text, signal) => {
     if (text === '') return []

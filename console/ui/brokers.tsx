@@ -15,6 +15,8 @@ export function hueOf(
 interface BrokerMarkProps {
   broker: string | number
   isDown?: boolean
+  /** Its replica is out of sync. */
+  isBehind?: boolean
   isLarge?: boolean
   /** Overrides the hue, for brokers that are not those of this cluster. */
   hue?: string
@@ -23,14 +25,15 @@ interface BrokerMarkProps {
 export function BrokerMark({
   broker,
   isDown = false,
+  isBehind = false,
   isLarge = false,
   hue = hueOf(broker),
 }: BrokerMarkProps) {
   return (
     <span
-      class={`broker-mark ${hue}${isDown ? ' down' : ''}${isLarge ? ' large' : ''}`}
+      class={`broker-mark ${hue}${isDown ? ' down' : isBehind ? ' behind' : ''}${isLarge ? ' large' : ''}`}
       role="img"
-      aria-label={`Broker ${broker}${isDown ? ', down' : ''}`}
+      aria-label={`Broker ${broker}${isDown ? ', down' : isBehind ? ', out of sync' : ''}`}
     >
       {broker}
     </span>

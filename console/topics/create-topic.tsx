@@ -1,0 +1,108 @@
+import { useState } from 'preact/hooks'
+import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME, TOPIC_NAME_HINT } from '../../src/types/topic.ts'
+import { caller } from '../api/caller.ts'
+import { api } from '../api/client.ts'
+import { curlFor } from '../api/curl.ts'
+import { Button, Field } from '../ui/controls.tsx'
+import { Confirm } from '../ui/dialog.tsx'
+import { Icon } from '../ui/icon.tsx'
+import { topicLink } from '../ui/links.ts'
+import { go } from '../ui/router.ts'
+import { mistakeIn } from './sentences.ts'
+import { SettingInput } from './setting-input.tsx'
+
+export const EXAMPLE_NAME = 'orders'
+
+export function CreateTopicButton() {
+  const [isOpen, setOpen] = useState(false)
+  // The name is not known yet, so it is enough that the user may manage some topic.
+  const pattern = caller.value?.grants.find((grant) => grant.startsWith('manage:'))?.split(':')[1] ?? '*'
+  return (
+    <>
+      <Button look="primary" needs={['manage', { topic: pattern }]} onClick={() => setOpen(true)}>
+        <Icon name="plus" size={14} />
+        Create topic
+      </Button>
+      {isOpen && <CreateTopic onClose={() => setOpen(false)} />}
+    </>
+  )
+}
+
+function CreateTopic({ onClose }: { onClose: () => void }) {
+  const [topic, setTopic] = useState('')
+  const [count, setCount] = useState('1')
+  const [retentionMs, setRetentionMs] = useState<number | null>(null)
+  const body = { partitions: Number(count), ...(retentionMs !== null && { config: { retentionMs } }) }
+  const isName = TOPIC_NAME.test(topic)
+  const create = async (): Promise<void> => {
+    await api.PUT('/v1/topics/{topic}', { params: { path: { topic } }, body })
+    go(topicLink(topic))
+  }
+  return (
+    <Confirm
+      title="Create a topic"
+      verb="Create"
+      command={curlFor(`PUT /v1/topics/${isName ? topic : EXAMPLE_NAME}`, body)}
+      isInvalid={!isName || mistakeIn('retentionMs', retentionMs) !== undefined}
+      act={create}
+      onClose={onClose}
+    >
+      <Field label="Name">
+        <input
+          class="input mono"
+          autofocus
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          placeholder={EXAMPLE_NAME}
+          aria-invalid={topic !== '' && !isName}
+          value={topic}
+          onInput={(event) => setTopic(event.currentTarget.value.trim())}
+        />
+      </Field>
+      {topic !== '' && !isName && (
+        <p class="small trouble" role="alert">
+          {TOPIC_NAME_HINT}
+        </p>
+      )}
+      <PartitionsField
+        min={1}
+        hint="Records are ordered within each one. You can add more later."
+        value={count}
+        onChange={setCount}
+      />
+      <div class="field">
+        <span>Delete old records</span>
+        <SettingInput
+          name="retentionMs"
+          label="Delete old records"
+          value={retentionMs}
+          onChange={(value) => setRetentionMs(value as number | null)}
+        />
+      </div>
+    </Confirm>
+  )
+}
+
+interface PartitionsFieldProps {
+  min: number
+  hint: string
+  value: string
+  onChange: (value: string) => void
+}
+
+export function PartitionsField({ min, hint, value, onChange }: PartitionsFieldProps) {
+  return (
+    <Field label="Partitions" hint={hint}>
+      <input
+        class="input"
+        type="number"
+        required
+        min={min}
+        max={PARTITIONS_PER_TOPIC_MAX}
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+    </Field>
+  )
+}

@@ -1,0 +1,143 @@
+import { useRef, useState } from 'preact/hooks'
+import { api, body } from '../api/client.ts'
+import { curlFor } from '../api/curl.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { CodeLine } from '../ui/controls.tsx'
+import { bytesText, decimalText, plural } from '../ui/format.ts'
+import { Icon } from '../ui/icon.tsx'
+import { PageHead } from '../ui/layout.tsx'
+import { setView, view } from '../ui/router.ts'
+import { useShortcut } from '../ui/shortcuts.ts'
+import { Empty, Loaded } from '../ui/states.tsx'
+import { CreateTopicButton, EXAMPLE_NAME } from './create-topic.tsx'
+import { PAGE_SIZE, Pager } from './pager.tsx'
+import { TopicTable } from './topic-table.tsx'
+
+const REFRESH_MS = 2_000
+const ORDERS = { activity: 'most active', name: 'name', records: 'most records', size: 'largest' }
+type Order = keyof typeof ORDERS
+
+export function TopicList() {
+  const search = view.value.get('search') ?? ''
+  const sort =
+    (Object.keys(ORDERS) as Order[]).find((order) => order === view.value.get('sort')) ?? 'activity'
+  const { query, page, turnTo } = useTopicPages(search.trim(), sort)
+  const totals = query.data?.totals
+  const isEmpty = totals?.topics === 0 && query.data?.search === '' && search === ''
+  const noun = query.data?.search ? 'matching topic' : 'topic'
+  return (
+    <>
+      <PageHead
+        title={totals?.topics ? plural(totals.topics, noun) : 'Topics'}
+        lead={!isEmpty && <Totals totals={totals} />}
+      >
+        {!isEmpty && <CreateTopicButton />}
+      </PageHead>
+      {!isEmpty && <Toolbar search={search} sort={sort} />}
+      <Loaded query={query} lines={6}>
+        {({ items, nextPageToken, search: found }) => (
+          <>
+            {items.length > 0 ? (
+              <TopicTable topics={items} />
+            ) : isEmpty ? (
+              <NoTopics />
+            ) : (
+              page === 0 && <Empty title={`No topic has “${found}” in its name`} />
+            )}
+            <Pager
+              page={page}
+              total={totals?.topics ?? 0}
+              hasNext={nextPageToken !== undefined}
+              onChange={turnTo}
+            />
+          </>
+        )}
+      </Loaded>
+    </>
+  )
+}
+
+/** Keeps the previous rows until those of a new search or page arrive, so that the table does not flicker. */
+function useTopicPages(search: string, sort: Order) {
+  const listKey = `${sort} ${search}`
+  const [trail, setTrail] = useState({ listKey, tokens: [] as string[] })
+  const tokens = trail.listKey === listKey ? trail.tokens : []
+  const pageToken = tokens.at(-1)
+  const query = { stats: 'true', search, sort, limit: PAGE_SIZE, ...(pageToken && { pageToken }) } as const
+  const load = async (signal: AbortSignal) => ({
+    ...(await body(api.GET('/v1/topics', { params: { query }, signal }))),
+    search,
+    page: tokens.length,
+  })
+  const latest = useQuery(JSON.stringify(query), load, REFRESH_MS)
+  const shown = useRef(latest)
+  if (latest.data !== undefined || latest.problem !== undefined) shown.current = latest
+  const { page = 0, nextPageToken = '' } = shown.current.data ?? {}
+  const turnTo = (next: number): void =>
+    setTrail({
+      listKey,
+      tokens: next > page ? [...tokens.slice(0, page), nextPageToken] : tokens.slice(0, next),
+    })
+  return { query: shown.current, page, turnTo }
+}
+
+function Totals({ totals }: { totals: Schemas['TopicTotals'] | undefined }) {
+  // A blank line keeps the search field in place while the user types.
+  if (!totals?.topics) return <br />
+  const { records, partitions, sizeBytes, recordsPerSecond, missingPartitions } = totals
+  return (
+    <>
+      {plural(records, 'record')} in {plural(partitions, 'partition')}, {bytesText(sizeBytes)}.{' '}
+      {recordsPerSecond > 0 && `${decimalText(recordsPerSecond)} records arrive per second. `}
+      {missingPartitions > 0 && (
+        <span class="trouble">
+          This omits {plural(missingPartitions, 'partition')} whose brokers do not respond.
+        </span>
+      )}
+    </>
+  )
+}
+
+function Toolbar({ search, sort }: { search: string; sort: Order }) {
+  const input = useRef<HTMLInputElement>(null)
+  useShortcut('f', 'Search the topics', () => input.current?.focus())
+  return (
+    <div class="topic-tools row">
+      <label class="input grow">
+        <Icon name="search" />
+        <input
+          ref={input}
+          type="search"
+          aria-label="Search by name"
+          placeholder="Name"
+          maxLength={249}
+          autocapitalize="off"
+          spellcheck={false}
+          value={search}
+          onInput={(event) => setView({ search: event.currentTarget.value }, { replace: true })}
+        />
+      </label>
+      <label class="input">
+        Sort
+        <select value={sort} onChange={(event) => setView({ sort: event.currentTarget.value })}>
+          {Object.entries(ORDERS).map(([order, text]) => (
+            <option value={order}>{text}</option>
+          ))}
+        </select>
+      </label>
+    </div>
+  )
+}
+
+function NoTopics() {
+  return (
+    <Empty title="No topics yet">
+      <p class="muted">
+        A topic is a named log of records. Create one with this command, or with the button.
+      </p>
+      <CodeLine code={curlFor(`PUT /v1/topics/${EXAMPLE_NAME}`)} />
+      <CreateTopicButton />
+    </Empty>
+  )
+}

@@ -1,0 +1,76 @@
+import { useRef } from 'preact/hooks'
+import { api, body } from '../api/client.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { LeaderCells } from '../ui/brokers.tsx'
+import { Spark } from '../ui/charts.tsx'
+import { bytesText, countText, decimalText } from '../ui/format.ts'
+import { topicLink } from '../ui/links.ts'
+import { retentionText } from './sentences.ts'
+
+const REFRESH_MS = 5_000
+/** Proxies limit the length of a request line, often to 8 KiB. */
+const QUERY_LENGTH_MAX = 6_000
+
+export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'][] }) {
+  const histories = useHistories(topics.map(({ name }) => name).sort())
+  return (
+    <table class="topic-table">
+      <thead>
+        <tr>
+          <th>Topic</th>
+          <th class="leaders">Leaders</th>
+          <th class="wide-only">Last 15 min</th>
+          <th class="number">Records/s</th>
+          <th class="number">Records</th>
+          <th class="number wide-only">Size</th>
+          <th class="number wide-only">Retention</th>
+        </tr>
+      </thead>
+      <tbody>
+        {topics.map(({ name, config, stats }) => {
+          const history = histories?.get(name)
+          return (
+            <tr key={name}>
+              <th scope="row">
+                <a class="row-link" href={topicLink(name)}>
+                  {name}
+                </a>
+                {config.closed && <span class="small faint"> closed</span>}
+              </th>
+              <td class="leaders">
+                <LeaderCells topic={name} leaders={stats?.leaders ?? []} />
+              </td>
+              <td class="wide-only">
+                {history && <Spark values={[...history, stats?.recordsPerSecond ?? 0]} width={120} />}
+              </td>
+              <td class={stats?.recordsPerSecond ? 'number' : 'number faint'}>
+                {decimalText(stats?.recordsPerSecond)}
+              </td>
+              <td class="number">{countText(stats?.records)}</td>
+              <td class="number wide-only">{bytesText(stats?.sizeBytes)}</td>
+              <td class="number wide-only muted">{retentionText(config)}</td>
+            </tr>
+          )
+        })}
+      </tbody>
+    </table>
+  )
+}
+
+/** The rates of the last 15 minutes, by topic. A page takes one call, unless its names are very long. */
+function useHistories(names: readonly string[]) {
+  const load = async (signal: AbortSignal) => {
+    // A comma takes three characters in a URL.
+    const size = Math.floor(QUERY_LENGTH_MAX / Math.max(...names.map(({ length }) => length + 3)))
+    const calls = Array.from({ length: Math.ceil(names.length / size) }, (_, index) => {
+      const topics = names.slice(index * size, (index + 1) * size).join()
+      return body(api.GET('/v1/rates', { params: { query: { by: 'topic', topics } }, signal }))
+    })
+    const series = (await Promise.all(calls)).flatMap((rates) => rates.series)
+    return new Map(series.map(({ name, values }) => [name, values]))
+  }
+  const { data } = useQuery(names.join(), load, REFRESH_MS)
+  const last = useRef(data)
+  return (last.current = data ?? last.current)
+}

@@ -1,0 +1,62 @@
+import type { ComponentType } from 'preact'
+import { PageHead } from '../ui/layout.tsx'
+import { ROOT, topicLink } from '../ui/links.ts'
+import { view, type ScreenProps } from '../ui/router.ts'
+import { Loaded } from '../ui/states.tsx'
+import { Partitions } from './partitions.tsx'
+import { leaderlessText, summaryOf } from './sentences.ts'
+import { Settings } from './settings.tsx'
+import { useTopic, type LoadedTopic } from './use-topic.ts'
+
+interface Tab {
+  /** The value of `tab` in the fragment. The first tab needs none. */
+  readonly id?: string
+  readonly title: string
+  readonly Content: ComponentType<{ topic: LoadedTopic; onChanged: () => void }>
+}
+
+const TABS: readonly Tab[] = [
+  // { title: 'Records', Content: Records },
+
+  { id: 'partitions', title: 'Partitions', Content: Partitions },
+
+  // { id: 'groups', title: 'Consumer groups', Content: TopicGroups },
+
+  { id: 'settings', title: 'Settings', Content: Settings },
+]
+
+export function Topic({ params: [name = ''] }: ScreenProps) {
+  const query = useTopic(name)
+  const tab = TABS.find(({ id }) => id === view.value.get('tab')) ?? TABS[0]!
+  const topic = query.data
+  return (
+    <>
+      <PageHead title={name} trail={[['Topics', `${ROOT}topics`]]} lead={topic && <Summary topic={topic} />}>
+        {/* The Produce button goes here. */}
+      </PageHead>
+      {topic && (
+        <nav class="tabs" aria-label="Views of this topic">
+          {TABS.map(({ id, title }) => (
+            <a href={topicLink(name, { tab: id })} aria-current={id === tab.id ? 'page' : undefined}>
+              {title}
+            </a>
+          ))}
+        </nav>
+      )}
+      <Loaded query={query} lines={8}>
+        {(loaded) => <tab.Content key={loaded.id} topic={loaded} onChanged={() => query.reload()} />}
+      </Loaded>
+    </>
+  )
+}
+
+function Summary({ topic }: { topic: LoadedTopic }) {
+  return (
+    <>
+      <span class="trouble" role="status">
+        {leaderlessText(topic)}
+      </span>{' '}
+      {summaryOf(topic)}
+    </>
+  )
+}

@@ -1,0 +1,35 @@
+import { countText } from '../ui/format.ts'
+
+export type Unit = readonly [name: string, size: number]
+
+const TIME: readonly Unit[] = [
+  ['ms', 1],
+  ['seconds', 1_000],
+  ['minutes', 60_000],
+  ['hours', 3_600_000],
+  ['days', 86_400_000],
+]
+const SIZE: readonly Unit[] = [
+  ['bytes', 1],
+  ...['k', 'M', 'G', 'T'].flatMap((prefix, index): Unit[] => [
+    [`${prefix}B`, 1_000 ** (index + 1)],
+    [`${prefix.toUpperCase()}iB`, 1_024 ** (index + 1)],
+  ]),
+]
+const COUNT: readonly Unit[] = [['', 1]]
+
+/** The name of a setting contains its unit. */
+export function unitsOf(name: string): readonly Unit[] {
+  return name.endsWith('Ms') ? TIME : name.includes('Bytes') ? SIZE : COUNT
+}
+
+/** The largest unit that gives a whole number, because a setting must never appear rounded. */
+export function unitFor(name: string, value: number): Unit {
+  return unitsOf(name).findLast(([, size]) => value % size === 0)!
+}
+
+/** 7 days, 1 hour, 90 seconds, 1 MiB, 1,000 */
+export function amountText(name: string, value: number): string {
+  const [unit, size] = unitFor(name, value)
+  return `${countText(value / size)} ${value === size && unit !== 'ms' ? unit.replace(/s$/, '') : unit}`.trim()
+}
