@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import { whyRefused, type Need } from '../api/caller.ts'
 import { Icon, type IconName } from './icon.tsx'
 import { language } from './preferences.ts'
+import { useShortcut } from './shortcuts.ts'
 
 const COPIED_MS = 1_500
 
@@ -53,15 +54,24 @@ interface CopyButtonProps {
   label?: string
   icon?: IconName
   look?: string
+  /** A key that does the same. */
+  shortcut?: string
 }
 
-export function CopyButton({ text, label = 'Copy', icon = 'copy', look = 'small' }: CopyButtonProps) {
+export function CopyButton({
+  text,
+  label = 'Copy',
+  icon = 'copy',
+  look = 'small',
+  shortcut,
+}: CopyButtonProps) {
   const [isCopied, setCopied] = useState(false)
   const copy = async (): Promise<void> => {
     await copyText(typeof text === 'string' ? text : await text())
     setCopied(true)
     setTimeout(() => setCopied(false), COPIED_MS)
   }
+  useShortcut(shortcut, label, copy)
   return (
     <Button look={look} onClick={() => void copy()}>
       <Icon name={isCopied ? 'check' : icon} size={14} />

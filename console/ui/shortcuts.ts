@@ -26,10 +26,13 @@ export function addShortcut(shortcut: Shortcut): () => void {
 }
 
 /** Offers a shortcut while the component is shown. It does not apply in inputs and dialogs. */
-export function useShortcut(keys: string, label: string, run: Shortcut['run']): void {
+export function useShortcut(keys: string | undefined, label: string, run: Shortcut['run']): void {
   const latest = useRef(run)
   latest.current = run
-  useEffect(() => addShortcut({ keys, label, run: () => latest.current() }), [keys, label])
+  useEffect(
+    () => (keys === undefined ? undefined : addShortcut({ keys, label, run: () => latest.current() })),
+    [keys, label],
+  )
 }
 
 addEventListener('keydown', (event) => {

@@ -22,6 +22,12 @@ export function clockText(time: string | number): string {
   return inputTime(time).slice(-12)
 }
 
+/** 01:12:01 for a time of today, and otherwise 2026-12-22 01:12:01 */
+export function shortTimeText(time: string | number): string {
+  const [date, clock] = inputTime(time).slice(0, -4).split('T')
+  return inputTime(Date.now()).startsWith(`${date}T`) ? `${clock}` : `${date} ${clock}`
+}
+
 /** 2026-12-22 01:12:01.101 CET */
 export function dateTimeText(time: string | number): string {
   return `${inputTime(time).replace('T', ' ')} ${zoneName(time)}`

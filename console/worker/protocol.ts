@@ -23,8 +23,11 @@ export interface Frame {
 
 /** A stream's connections to the broker and to the page. */
 export interface StreamLink<Update> {
-  /** Adds the stream's `sid` and, except to `credit`, an `id`. Frames are dropped while there is no socket. */
-  send(frame: Frame): void
+  /**
+   * Adds the stream's `sid` and, except to `credit`, an `id`. Frames are dropped while there is no socket. A stream with
+   * several subscriptions numbers them with `part`, and ends them itself.
+   */
+  send(frame: Frame, part?: number): void
   post(update: Update): void
 }
 
@@ -33,7 +36,7 @@ export interface Stream<Command> {
   /** Called for each new socket. The stream subscribes, from where it was. */
   start(): void
   /** `values` holds the concatenated values of a `records` frame. */
-  onFrame(frame: Frame, values: Uint8Array): void
+  onFrame(frame: Frame, values: Uint8Array, part: number): void
   onCommand?(command: Command): void
   /** The worker unsubscribes; the stream only has to stop its timers. */
   close?(): void

@@ -1,9 +1,13 @@
+import { recordStream } from '../records/tail/record-stream.ts'
+import { tailStream } from '../records/tail/tail-stream.ts'
 import { feedStream } from './feed.ts'
 import type { Stream, StreamLink } from './protocol.ts'
 
 /** The streams that the page can open. */
 export const STREAMS = {
   feed: feedStream,
+  tail: tailStream,
+  record: recordStream,
 }
 
 type TypesOf<Create> = Create extends (

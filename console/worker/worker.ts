@@ -10,7 +10,10 @@ const streams = new Map<unknown, Stream<unknown>>()
 const socket = new Socket({
   onOpen: () => streams.forEach((stream) => stream.start()),
   // A request's id is its sid, so an error that has only the id also reaches its stream.
-  onFrame: (frame, values) => streams.get(frame['sid'] ?? frame['id'])?.onFrame(frame, values),
+  onFrame(frame, values) {
+    const [sid, part] = String(frame['sid'] ?? frame['id']).split('.')
+    streams.get(sid)?.onFrame(frame, values, Number(part))
+  },
   onEnd: () => post({ type: 'disconnected' }),
 })
 
@@ -24,7 +27,10 @@ onmessage = ({ data }: MessageEvent<ToWorker>) => {
     return socket.send({ type: 'unsubscribe', id: sid, sid })
   }
   const stream = (STREAMS[data.kind as keyof typeof STREAMS] as CreateStream)(data.request, {
-    send: (frame) => socket.send({ ...frame, sid, ...(frame.type === 'credit' ? {} : { id: sid }) }),
+    send(frame, part) {
+      const id = part === undefined ? sid : `${sid}.${part}`
+      socket.send({ ...frame, sid: id, ...(frame.type === 'credit' ? {} : { id }) })
+    },
     post: (update) => post({ type: 'update', sid, update }),
   })
   streams.set(sid, stream)

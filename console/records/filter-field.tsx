@@ -1,0 +1,89 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { Icon } from '../ui/icon.tsx'
+import { setView, view } from '../ui/router.ts'
+import { useShortcut } from '../ui/shortcuts.ts'
+import { parseFilter } from './values/filter.ts'
+
+const TYPING_MS = 300
+
+const EXAMPLES = [
+  ['delay>60', 'compares a field'],
+  ['origin:ORD', 'equals, in any case'],
+  ['user.name:A*', 'nested field, wildcard'],
+  ['-origin:PHX', 'excludes'],
+  ['key:LIT', 'the key'],
+  ['header.source:usgs', 'a header'],
+  ['"some text"', 'anywhere in key or value'],
+]
+
+/** A filter applies when the user pauses typing. One with a mistake leaves the last good one in place. */
+export function FilterField({ note }: { note: string }) {
+  const applied = view.value.get('filter') ?? ''
+  const [text, setText] = useState(applied)
+  const [settled, setSettled] = useState(applied)
+  const input = useRef<HTMLInputElement>(null)
+  const apply = (): void => {
+    setSettled(text)
+    if (text !== applied && 'terms' in parseFilter(text))
+      setView({ filter: text }, { replace: applied !== '' && text !== '' })
+  }
+  useEffect(() => setText(applied), [applied])
+  useEffect(() => {
+    const timer = setTimeout(apply, TYPING_MS)
+    return () => clearTimeout(timer)
+  }, [text])
+  useShortcut('f', 'Filter the records', () => input.current?.select())
+  const onKeyDown = ({ key }: KeyboardEvent): void => {
+    if (key === 'Enter') apply()
+    if (key === 'Escape' || (key === 'Enter' && 'terms' in parseFilter(text))) input.current?.blur()
+  }
+  const parsed = parseFilter(text)
+  const mistake = text === settled && 'mistake' in parsed ? parsed.mistake : undefined
+  return (
+    <div class="filter-field">
+      <label class="input" data-invalid={mistake !== undefined}>
+        <Icon name="search" />
+        <input
+          ref={input}
+          class="mono"
+          aria-label="Filter"
+          aria-describedby="filter-help"
+          aria-invalid={mistake !== undefined}
+          placeholder="Filter, such as delay>60"
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+          onKeyDown={onKeyDown}
+        />
+        <span class="small faint">
+          {text === '' ? (
+            <kbd class="wide-only" aria-hidden="true">
+              f
+            </kbd>
+          ) : (
+            note
+          )}
+        </span>
+      </label>
+      <div id="filter-help" class="panel small">
+        {mistake !== undefined && (
+          <p class="trouble" role="alert">
+            {mistake}
+          </p>
+        )}
+        {text === '' && (
+          <dl>
+            {EXAMPLES.map(([example, meaning]) => (
+              <>
+                <dt class="mono">{example}</dt>
+                <dd class="muted">{meaning}</dd>
+              </>
+            ))}
+          </dl>
+        )}
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,176 @@
+import { useMemo, useState } from 'preact/hooks'
+import { urlOf, type Call } from '../../../src/snippets/call.ts'
+import { curlOf } from '../../../src/snippets/curl.ts'
+import { LANGUAGES, type Language } from '../../../src/snippets/languages.ts'
+import { produceSnippet } from '../../../src/snippets/produce.ts'
+import { isLoggedIn } from '../../api/caller.ts'
+import { send } from '../../api/client.ts'
+import { currentBroker } from '../../api/connection.ts'
+import { useAction } from '../../api/hooks.ts'
+import type { Problem, Schemas } from '../../api/types.ts'
+import { Button, CodeLine, CopyButton, Field } from '../../ui/controls.tsx'
+import { Dialog } from '../../ui/dialog.tsx'
+import { countText, durationText } from '../../ui/format.ts'
+import { partitionLink, recordLink } from '../../ui/links.ts'
+import { ProblemNote } from '../../ui/states.tsx'
+import { HEAD_BYTES } from '../values/format.ts'
+import { headerMistake, produceCall, type Draft } from './draft.ts'
+import { ValueField } from './value-field.tsx'
+
+type Receipt = Schemas['Receipt'] & { readonly slot: string | null; readonly tookMs: number }
+
+interface ProduceDialogProps {
+  topic: Schemas['Topic']
+  initial: Draft
+  onClose: () => void
+}
+
+export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
+  const [prefix] = useState(() => crypto.getRandomValues(new BigUint64Array(1))[0]!.toString(36))
+  // The Idempotency-Key changes with each edit and each receipt. After an error it stays, so a retry is safe.
+  const [{ draft, revision }, setState] = useState({ draft: initial, revision: 1 })
+  const edit = (change: Partial<Draft>) =>
+    setState((old) => ({ draft: { ...old.draft, ...change }, revision: old.revision + 1 }))
+  const baseUrl = currentBroker.value.url
+  const call = useMemo(
+    () => ({
+      ...produceCall(topic.name, draft, `${prefix}-${revision}`),
+      baseUrl,
+      needsKey: isLoggedIn.value,
+    }),
+    [revision, baseUrl],
+  )
+  const action = useAction(() => store(call).then((receipt) => (edit({}), receipt)))
+  const mistake = headerMistake(draft)
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (mistake === undefined) action.run()
+  }
+  return (
+    <Dialog label={`Produce to ${topic.name}`} class="produce" onClose={onClose}>
+      <form
+        class="stack"
+        onSubmit={submit}
+        onKeyDown={(event) => event.key === 'Enter' && (event.metaKey || event.ctrlKey) && submit(event)}
+      >
+        <h2>Produce to {topic.name}</h2>
+        <Field label="Key" hint="Records with the same key stay in order.">
+          <input
+            class="input mono"
+            autocomplete="off"
+            spellcheck={false}
+            placeholder={draft.keyBase64 ? 'The binary key of the original' : 'None'}
+            value={draft.key}
+            onInput={(event) => edit({ key: event.currentTarget.value, keyBase64: undefined })}
+          />
+        </Field>
+        <ValueField draft={draft} onChange={(value) => edit({ value, contentType: undefined })} />
+        <Field label="Headers" hint="One per line.">
+          <textarea
+            class="input mono"
+            rows={Math.min(5, draft.headers.split('\n').length)}
+            spellcheck={false}
+            placeholder="name: value"
+            aria-invalid={mistake !== undefined}
+            value={draft.headers}
+            onInput={(event) => edit({ headers: event.currentTarget.value })}
+          />
+          {mistake && <p class="small trouble">{mistake}</p>}
+        </Field>
+        <div class="row">
+          {/* The second click of a double click would store a second record. */}
+          <Button
+            type="submit"
+            look="primary"
+            disabled={mistake !== undefined}
+            aria-disabled={action.isRunning}
+            onClick={(event) => event.detail > 1 && event.preventDefault()}
+          >
+            Produce <kbd aria-hidden="true">{navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} ↵</kbd>
+          </Button>
+          <Button onClick={onClose}>Close</Button>
+        </div>
+      </form>
+      <div class="produce-side">
+        <Snippets call={call} />
+        <div class="produce-outcome" role="status">
+          {action.result && <ReceiptText topic={topic} receipt={action.result} onLeave={onClose} />}
+          {action.problem && <Failure problem={action.problem} />}
+        </div>
+      </div>
+    </Dialog>
+  )
+}
+
+async function store(call: Call): Promise<Receipt> {
+  const init = { method: call.method, headers: call.headers, body: call.body } as RequestInit
+  const startMs = performance.now()
+  const response = await send(new Request(urlOf({ ...call, baseUrl: location.origin }), init))
+  const tookMs = performance.now() - startMs
+  return {
+    ...((await response.json()) as Schemas['Receipt']),
+    slot: response.headers.get('Record-Slot'),
+    tookMs,
+  }
+}
+
+function Snippets({ call }: { call: Call }) {
+  const isLarge = (call.body?.length ?? 0) > HEAD_BYTES
+  const code = useMemo(() => {
+    const languages = isLarge ? [] : (Object.keys(LANGUAGES) as Language[])
+    return Object.fromEntries(languages.map((name) => [LANGUAGES[name], produceSnippet(name, call)]))
+  }, [call])
+  if (!isLarge) return <CodeLine code={code} />
+  return (
+    <p class="row muted">
+      This call is too long to show. <CopyButton label="Copy as curl" text={() => curlOf(call)} />
+    </p>
+  )
+}
+
+function ReceiptText({
+  topic,
+  receipt,
+  onLeave,
+}: {
+  topic: Schemas['Topic']
+  receipt: Receipt
+  onLeave: () => void
+}) {
+  const { partition, offset = 0, duplicate, slot, tookMs } = receipt
+  const disks = topic.partitions[partition]?.replicas.length ?? 1
+  const holders = disks === 1 ? 'The disk' : `${Math.floor(disks / 2) + 1} of ${disks} disks`
+  return (
+    <>
+      <b>
+        {duplicate ? 'Already stored' : 'Stored'} in partition {partition} at offset {countText(offset)}
+      </b>
+      <p class="muted">
+        {duplicate
+          ? 'An earlier request had the same Idempotency-Key.'
+          : `${holders} had it within ${durationText(tookMs)}.`}{' '}
+        {slot !== null && (
+          <>
+            <a href={partitionLink(topic.name, partition, { slot })}>See how</a> ·{' '}
+          </>
+        )}
+        <a href={recordLink(topic.name, partition, offset)} onClick={onLeave}>
+          Show the record
+        </a>
+      </p>
+    </>
+  )
+}
+
+function Failure({ problem }: { problem: Problem }) {
+  return (
+    <>
+      <ProblemNote problem={problem} />
+      <p>
+        {problem.sideEffects === 'none'
+          ? 'The record was not stored.'
+          : 'The record may have been stored. Press Produce again: it will not be stored twice.'}
+      </p>
+    </>
+  )
+}

@@ -1,0 +1,30 @@
+import { signal } from '@preact/signals'
+import { useEffect } from 'preact/hooks'
+import { whyRefused } from '../../api/caller.ts'
+import type { Schemas } from '../../api/types.ts'
+import { Button } from '../../ui/controls.tsx'
+import { useShortcut } from '../../ui/shortcuts.ts'
+import { EMPTY_DRAFT, type Draft } from './draft.ts'
+import { ProduceDialog } from './produce-dialog.tsx'
+
+const opened = signal<Draft | undefined>(undefined)
+
+export function openProduce(draft = EMPTY_DRAFT): void {
+  opened.value = draft
+}
+
+/** The Produce button of a topic, with its shortcut and its dialog. */
+export function Produce({ topic }: { topic: Schemas['Topic'] }) {
+  const needs = ['produce', { topic: topic.name }] as const
+  const close = () => void (opened.value = undefined)
+  useShortcut('p', 'Produce a record', () => whyRefused(...needs) === undefined && openProduce())
+  useEffect(() => close, [])
+  return (
+    <>
+      <Button look="primary" needs={needs} onClick={() => openProduce()}>
+        Produce <kbd aria-hidden="true">p</kbd>
+      </Button>
+      {opened.value && <ProduceDialog topic={topic} initial={opened.value} onClose={close} />}
+    </>
+  )
+}

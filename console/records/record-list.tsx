@@ -1,0 +1,209 @@
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { countText, plural } from '../ui/format.ts'
+import { setView } from '../ui/router.ts'
+import { useShortcut } from '../ui/shortcuts.ts'
+import { clockText, zoneName } from '../ui/time.ts'
+import { positionText } from './address.ts'
+import type { GapRow, RecordRow, Snapshot } from './tail/messages.ts'
+import { Tokens } from './tokens.tsx'
+import { PAGE_ROWS, type TailControl } from './use-tail.ts'
+import type { Column } from './values/columns.ts'
+
+/** With the header, the list has 60 rows in the DOM. */
+const ROWS_MAX = 59
+const ROW_HEIGHT = { wide: 32, narrow: 56 }
+const KEY_CHARACTERS_MAX = 24
+
+interface RecordListProps {
+  tail: TailControl
+  snapshot: Snapshot
+  isNarrow: boolean
+  /** The position of the record in the panel. */
+  open: string | undefined
+}
+
+/** Scrolls through the worker's whole ring, but renders only the rows near the visible ones. */
+export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) {
+  const ref = useRef<HTMLDivElement>(null)
+  const rowHeight = isNarrow ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide
+  const { first, rows, columns, length, found } = snapshot
+  const dropped = tail.isLive ? 0 : snapshot.dropped
+  const records = rows.filter((row): row is RecordRow => !('gap' in row))
+  const inView = () => {
+    const { scrollTop, clientHeight } = ref.current!
+    return {
+      top: Math.ceil(scrollTop / rowHeight),
+      count: Math.floor(clientHeight / rowHeight) - (isNarrow ? 0 : 1),
+    }
+  }
+  const reportScroll = (): void => {
+    const { top, count } = inView()
+    const wantsMore = !tail.isLive && !tail.isStopped && top > 0 && top + ROWS_MAX > length
+    tail.change({
+      first: dropped + Math.max(0, top - Math.max(1, (ROWS_MAX - count) >> 1)),
+      count: top === 0 ? Math.min(ROWS_MAX, count + 12) : ROWS_MAX,
+      isScrolled: top > 0,
+      ...(wantsMore && { wanted: Math.max(tail.wanted, found + PAGE_ROWS) }),
+    })
+  }
+  useLayoutEffect(reportScroll, [isNarrow])
+  useLayoutEffect(() => void (tail.isLive && !tail.isHeld && ref.current?.scrollTo(0, 0)), [tail.isHeld])
+  // Rows that leave the ring above must not move the ones in view.
+  const droppedBefore = useRef(dropped)
+  useLayoutEffect(() => {
+    ref.current?.scrollBy(0, (droppedBefore.current - dropped) * rowHeight)
+    droppedBefore.current = dropped
+  }, [dropped])
+
+  const move = (step: number): void => {
+    const { top, count } = inView()
+    const current = records.findIndex((row) => positionText(row) === (tail.cursor ?? open))
+    const next =
+      current < 0 ? records.find((row) => first + rows.indexOf(row) >= top) : records[current + step]
+    if (next === undefined) return
+    const index = first + rows.indexOf(next)
+    if (index < top || index >= top + count)
+      ref.current?.scrollTo(0, (index < top ? index : index - count + 1) * rowHeight)
+    ref.current?.focus({ preventScroll: true })
+    tail.change({ cursor: positionText(next) })
+    if (open !== undefined) setView({ at: positionText(next) }, { replace: true })
+  }
+  const hasFocus = () => document.activeElement === ref.current
+  useShortcut('j', 'Next record', () => move(1))
+  useShortcut('k', 'Previous record', () => move(-1))
+  useShortcut('ArrowDown', '', () => hasFocus() && move(1))
+  useShortcut('ArrowUp', '', () => hasFocus() && move(-1))
+  useShortcut('Enter', 'Open the record', () => tail.cursor !== undefined && setView({ at: tail.cursor }))
+  const pick = (position: string): void => {
+    tail.change({ cursor: position })
+    setView({ at: position })
+  }
+
+  const selected = tail.cursor ?? open
+  const template = useTemplate(records, columns)
+  return (
+    <div
+      ref={ref}
+      class={`record-list mono${isNarrow ? ' narrow' : ''}`}
+      style={{ '--row': `${rowHeight}px`, '--columns': template }}
+      role="grid"
+      aria-label="Records"
+      aria-rowcount={length + 1}
+      aria-activedescendant={
+        records.some((row) => positionText(row) === selected) ? `record-${selected}` : undefined
+      }
+      tabIndex={0}
+      onScroll={reportScroll}
+    >
+      <Header columns={columns} isHidden={isNarrow} />
+      <div
+        role="rowgroup"
+        style={{ height: `${length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
+      >
+        {rows.map((row, index) =>
+          'gap' in row ? (
+            <Gap key={`gap-${index}`} row={row} index={first + index} />
+          ) : (
+            <Row
+              key={positionText(row)}
+              row={row}
+              index={first + index}
+              columns={columns}
+              isSelected={positionText(row) === selected}
+              onPick={pick}
+            />
+          ),
+        )}
+      </div>
+    </div>
+  )
+}
+
+/** The widths of the columns. They only grow, so that the table keeps still. */
+function useTemplate(records: readonly RecordRow[], columns: readonly Column[]): string {
+  const widths = useRef({ offset: 6, key: 4 }).current
+  for (const { offset, key } of records) {
+    widths.offset = Math.max(widths.offset, countText(offset).length)
+    widths.key = Math.max(widths.key, key.map(({ text }) => text).join('').length)
+  }
+  const values = columns.map(({ characters }) => `minmax(${Math.min(characters, 6)}ch, ${characters + 4}fr)`)
+  // On a wide screen, an empty last column keeps the others close together.
+  const roomy = columns.reduce((sum, { characters }) => sum + characters + 10, 44)
+  const rest = columns.length === 0 ? 'minmax(0, 1fr)' : `${values.join(' ')} max(0px, 100% - ${roomy}ch)`
+  return `12ch 3ch ${widths.offset}ch ${Math.min(KEY_CHARACTERS_MAX, widths.key) + 2}ch ${rest}`
+}
+
+function Header({ columns, isHidden }: { columns: readonly Column[]; isHidden: boolean }) {
+  return (
+    <div class={isHidden ? 'visually-hidden' : 'record-row record-header'} role="row" aria-rowindex={1}>
+      <span role="columnheader">Time, {zoneName()}</span>
+      <span role="columnheader" class="number" title="Partition" aria-label="Partition">
+        P
+      </span>
+      <span role="columnheader" class="number">
+        Offset
+      </span>
+      <span role="columnheader">Key</span>
+      {columns.length === 0 && <span role="columnheader">Value</span>}
+      {columns.map(({ name, isNumeric }) => (
+        <span role="columnheader" class={isNumeric ? 'mono number' : 'mono'}>
+          {name || '""'}
+        </span>
+      ))}
+    </div>
+  )
+}
+
+interface RowProps {
+  row: RecordRow
+  index: number
+  columns: readonly Column[]
+  isSelected: boolean
+  onPick: (position: string) => void
+}
+
+function Row({ row, index, columns, isSelected, onPick }: RowProps) {
+  const position = positionText(row)
+  // In a live list, the row would be gone before the button is released.
+  const pick = (event: MouseEvent) => event.button === 0 && onPick(position)
+  return (
+    <div
+      id={`record-${position}`}
+      class="record-row"
+      role="row"
+      aria-rowindex={index + 2}
+      aria-selected={isSelected}
+      onMouseDown={pick}
+    >
+      <span role="gridcell" class="faint">
+        {clockText(row.timeMs)}
+      </span>
+      <span role="gridcell" class="number">
+        {row.partition}
+      </span>
+      <span role="gridcell" class="number">
+        {countText(row.offset)}
+      </span>
+      <span role="gridcell">
+        <Tokens tokens={row.key} />
+      </span>
+      {row.cells.map((cell, column) => (
+        <span role="gridcell" class={!row.hasColumns ? 'whole' : columns[column]?.isNumeric ? 'number' : ''}>
+          <Tokens tokens={cell} />
+        </span>
+      ))}
+    </div>
+  )
+}
+
+function Gap({ row: { gap, count }, index }: { row: GapRow; index: number }) {
+  return (
+    <div class="record-gap small" role="row" aria-rowindex={index + 2}>
+      <span role="gridcell">
+        {gap === 'skipped'
+          ? `Skipped ${plural(count, 'record')} to stay live. Nothing is lost.`
+          : `${plural(count, 'record')} left the topic before this page could read them.`}
+      </span>
+    </div>
+  )
+}

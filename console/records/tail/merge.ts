@@ -1,0 +1,32 @@
+/** Beyond this many waiting items, the oldest ones leave although a slower partition may have older ones. */
+const WAITING_MAX = 10_000
+
+/**
+ * Orders the records of several partitions by time. A broker sends them in runs of one partition, so an item waits
+ * until every partition that is still behind has been read up to its time.
+ */
+export class TimeMerge<Item> {
+  readonly #readUpToMs = new Map<number, number>()
+  #waiting: { readonly item: Item; readonly timeMs: number }[] = []
+
+  get size(): number {
+    return this.#waiting.length
+  }
+
+  /** Call this for every record. `item` is undefined for one that is left out. */
+  add(partition: number, recordMs: number, item: Item | undefined): void {
+    // Producers can set any time, and the order within a partition must hold regardless.
+    const timeMs = Math.max(recordMs, this.#readUpToMs.get(partition) ?? 0)
+    this.#readUpToMs.set(partition, timeMs)
+    if (item !== undefined) this.#waiting.push({ item, timeMs })
+  }
+
+  /** Removes up to `countMax` items that no record of the partitions in `behind` can precede. */
+  take(behind: readonly number[], countMax = Infinity): Item[] {
+    const safeMs = Math.min(...behind.map((partition) => this.#readUpToMs.get(partition) ?? -1))
+    this.#waiting.sort((one, other) => one.timeMs - other.timeMs)
+    const safe = this.#waiting.findLastIndex(({ timeMs }) => timeMs <= safeMs) + 1
+    const count = Math.min(countMax, Math.max(safe, this.size - WAITING_MAX))
+    return this.#waiting.splice(0, count).map(({ item }) => item)
+  }
+}

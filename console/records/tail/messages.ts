@@ -1,0 +1,71 @@
+import type { Problem, Schemas } from '../../api/types.ts'
+import type { Column } from '../values/columns.ts'
+import type { Token } from '../values/json.ts'
+
+/** A record from a binary frame. A tombstone has an empty value and no `form`. */
+export type Received = Schemas['BinaryRecord'] & { readonly value: Uint8Array }
+
+/** Which records to read. */
+export interface TailQuery {
+  readonly topic: string
+  readonly partition: number | undefined
+  /** A start position of the API. Without one, the tail is live and lists the newest record first. */
+  readonly from: string | undefined
+  /** A start position before which the tail ends. */
+  readonly to: string | undefined
+  readonly filter: string
+}
+
+/** Which rows the page shows, and how. */
+export interface TailView {
+  /** If the oldest record is listed first, this index also counts the rows that have left the ring. */
+  readonly first: number
+  readonly count: number
+  readonly wantsColumns: boolean
+  /** Keeps the rows of a live tail in place, or pauses a search. */
+  readonly isHeld: boolean
+  /** A tail that lists the oldest record first pauses once it has found this many. */
+  readonly wanted: number
+}
+
+export interface RecordRow {
+  readonly partition: number
+  readonly offset: number
+  readonly timeMs: number
+  readonly key: readonly Token[]
+  /** One cell for each column, or a single cell for a value that does not fit them. */
+  readonly cells: readonly (readonly Token[])[]
+  readonly hasColumns: boolean
+}
+
+/** Records that the tail has not read: it was too far behind, or retention had removed them. */
+export interface GapRow {
+  readonly gap: 'skipped' | 'trimmed'
+  readonly count: number
+}
+
+export type Row = RecordRow | GapRow
+
+export interface Snapshot {
+  /** `reading` lasts until the records that existed at the start are read. */
+  readonly phase: 'starting' | 'reading' | 'paused' | 'following' | 'ended'
+  readonly problem: Problem | undefined
+  readonly first: number
+  readonly rows: readonly Row[]
+  readonly columns: readonly Column[]
+  /** The number of rows that scrolling can reach. */
+  readonly length: number
+  /** The number of older rows that have left the ring. */
+  readonly dropped: number
+  /** Each record counts once, also across brokers. */
+  readonly received: number
+  readonly found: number
+  readonly skipped: number
+  /** The number of records between the start and the end, as of the start. */
+  readonly total: number
+  /** Records that were found since the rows were held. */
+  readonly missed: number
+  /** Undefined for the first second. */
+  readonly receivedPerSecond: number | undefined
+  readonly foundPerSecond: number | undefined
+}

@@ -1,0 +1,155 @@
+import type { Problem, Schemas } from '../../api/types.ts'
+import { Credit, each, exceeds, NOTHING, TWO_SECONDS, WINDOW } from './credit.ts'
+import type { GapRow, Received, TailQuery } from './messages.ts'
+import type { Frame, Subscribe, Subscription, Subscriptions } from './subscriptions.ts'
+
+type Positions = readonly Schemas['SessionPosition'][]
+
+/** A live tail begins with about this many records, so that a quiet topic shows its latest ones. */
+const BACKLOG = { plain: 1_000, filtered: 5_000 }
+
+/**
+ * Reads each record of a query once, across any number of sockets. It first asks where the partitions end, with a
+ * subscription that has no credit. The same question later tells it how far behind it is.
+ */
+export class Reader {
+  problem: Problem | undefined
+  /** The number of records between the start and the end. Undefined until both are known. */
+  total: number | undefined
+  readonly #query: TailQuery
+  readonly #subscriptions: Subscriptions
+  readonly #onItem: (item: Received | GapRow) => void
+  /** Only a live tail without a filter may leave records out. */
+  readonly #maySkip: boolean
+  readonly #credit: Credit
+  readonly #next = new Map<number, number>()
+  #ends: ReadonlyMap<number, number> | undefined
+  #cursor: string | undefined
+  #reading: Subscription | undefined
+  #asking: Subscription | undefined
+  #sinceCheck = NOTHING
+
+  constructor(query: TailQuery, subscriptions: Subscriptions, onItem: (item: Received | GapRow) => void) {
+    this.#query = query
+    this.#subscriptions = subscriptions
+    this.#onItem = onItem
+    this.#maySkip = query.from === undefined && query.filter === ''
+    this.#credit = new Credit(this.#maySkip)
+  }
+
+  /** The partitions that have not reached the end that they had at the start. */
+  get behind(): number[] {
+    const ends = [...(this.#ends ?? [])]
+    return ends
+      .filter(([partition, end]) => (this.#next.get(partition) ?? 0) < end)
+      .map(([partition]) => partition)
+  }
+
+  /** Starts, or continues after the last record. */
+  open(): void {
+    this.close()
+    if (this.#ends === undefined)
+      return this.#askEnds((ends) => {
+        this.#ends = new Map(ends.map(({ partition, nextOffset }) => [partition, nextOffset]))
+        this.open()
+      })
+    const backlog = this.#maySkip ? BACKLOG.plain : BACKLOG.filtered
+    const from = this.#query.from ?? `-${Math.ceil(backlog / this.#ends.size)}`
+    this.#read(this.#cursor === undefined ? { from } : { cursor: this.#cursor })
+  }
+
+  close(): void {
+    this.#reading?.close()
+    this.#asking?.close()
+    this.#reading = this.#asking = undefined
+  }
+
+  /** Asks for more records. The broker stops by itself when this is no longer called. */
+  grant(nowMs: number): void {
+    const grant = this.#reading && this.#credit.take(nowMs)
+    if (grant !== undefined) this.#reading?.grant(grant)
+  }
+
+  #subscribe(
+    start: Pick<Subscribe, 'from' | 'cursor' | 'credit'>,
+    onFrame: (frame: Frame) => void,
+  ): Subscription {
+    const { topic, partition } = this.#query
+    const request = { topic, ...(partition !== undefined && { partitions: [partition] }), ...start }
+    return this.#subscriptions.open(request, (frame) => {
+      this.problem = frame.type === 'error' ? frame.problem : undefined
+      if (frame.type === 'error') this.close()
+      else onFrame(frame)
+    })
+  }
+
+  #askEnds(then: (ends: Positions) => void): void {
+    this.#asking = this.#subscribe({ from: this.#query.to ?? 'latest', credit: NOTHING }, (frame) => {
+      this.#asking?.close()
+      this.#asking = undefined
+      if (frame.type === 'subscribed') then(frame.positions)
+    })
+  }
+
+  #read(start: Pick<Subscribe, 'from' | 'cursor'>): void {
+    this.#reading?.close()
+    this.#credit.reset()
+    this.#reading = this.#subscribe({ ...start, credit: WINDOW }, (frame) => {
+      if (frame.type === 'error') return
+      this.#cursor = frame.cursor
+      if (frame.type === 'records') this.#receive(frame.records)
+      else if (frame.type === 'reset') this.#moveTo(frame.resumeFrom, 'trimmed')
+      else this.#moveTo(frame.positions, 'from' in start ? 'skipped' : 'trimmed')
+    })
+  }
+
+  #moveTo(positions: Positions, gap: GapRow['gap']): void {
+    const count = this.total === undefined ? 0 : this.#distanceTo(positions)
+    for (const { partition, nextOffset } of positions)
+      this.#next.set(partition, Math.max(nextOffset, this.#next.get(partition) ?? 0))
+    this.total ??= this.#distanceTo(
+      [...(this.#ends ?? [])].map(([partition, nextOffset]) => ({ partition, nextOffset })),
+    )
+    if (count > 0) this.#onItem({ gap, count })
+  }
+
+  #distanceTo(positions: Positions): number {
+    const distances = positions.map(
+      ({ partition, nextOffset }) => nextOffset - (this.#next.get(partition) ?? 0),
+    )
+    return distances.reduce((sum, distance) => sum + Math.max(0, distance), 0)
+  }
+
+  #receive(records: readonly Received[]): void {
+    let bytes = 0
+    for (const record of records) {
+      const { partition, offset } = record
+      bytes += creditBytesOf(record)
+      // After a skip, a quiet partition sends its last record again.
+      if (offset < (this.#next.get(partition) ?? 0)) continue
+      this.#next.set(partition, offset + 1)
+      if (this.#query.to === undefined || offset < (this.#ends?.get(partition) ?? 0)) this.#onItem(record)
+    }
+    const amount = { records: records.length, bytes }
+    this.#credit.consumed(amount)
+    this.#sinceCheck = each((unit) => this.#sinceCheck[unit] + amount[unit])
+    if (this.#maySkip && this.#asking === undefined && exceeds(this.#sinceCheck, TWO_SECONDS))
+      this.#skipIfFarBehind()
+  }
+
+  /** The last record of each partition is still read, so that a burst that has ended leaves something to see. */
+  #skipIfFarBehind(): void {
+    const recordBytes = this.#sinceCheck.bytes / this.#sinceCheck.records
+    this.#sinceCheck = NOTHING
+    this.#askEnds((ends) => {
+      const records = this.#distanceTo(ends)
+      if (exceeds({ records, bytes: records * recordBytes }, TWO_SECONDS)) this.#read({ from: '-1' })
+    })
+  }
+}
+
+const encoder = new TextEncoder()
+
+function creditBytesOf({ key = '', keyBase64 = '', value }: Received): number {
+  return value.length + encoder.encode(key).length + atob(keyBase64).length
+}

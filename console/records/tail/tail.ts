@@ -1,0 +1,136 @@
+import { chooseColumns, type Column } from '../values/columns.ts'
+import { parseFilter, type Term } from '../values/filter.ts'
+import { matches } from '../values/match.ts'
+import { TimeMerge } from './merge.ts'
+import type { GapRow, Received, Snapshot, TailQuery, TailView } from './messages.ts'
+import { Reader } from './reader.ts'
+import { Ring } from './ring.ts'
+import { entryOf, membersOf, rowOf, searchable, type Entry } from './rows.ts'
+import type { Subscriptions } from './subscriptions.ts'
+
+const RING_ROWS = 5_000
+const RATE_WINDOW_MS = 3_000
+const RETRY_MS = 1_000
+
+/** The list of records behind the Records tab. It runs in the worker, and hands out only the rows that are in view. */
+export class Tail {
+  readonly reader: Reader
+  readonly #query: TailQuery
+  readonly #terms: readonly Term[]
+  readonly #merge = new TimeMerge<Entry>()
+  readonly #ring = new Ring<Entry | GapRow>(RING_ROWS)
+  readonly #counts = { received: 0, matched: 0, found: 0, skipped: 0 }
+  #samples: { readonly atMs: number; readonly received: number; readonly matched: number }[] = []
+  #view: TailView
+  #held: { readonly ring: Ring<Entry | GapRow>; readonly found: number } | undefined
+  #columns: Column[] = []
+  #retryAtMs = 0
+
+  constructor(query: TailQuery, view: TailView, subscriptions: Subscriptions) {
+    const parsed = parseFilter(query.filter)
+    this.#terms = 'terms' in parsed ? parsed.terms : []
+    this.#query = query
+    this.#view = view
+    this.reader = new Reader(query, subscriptions, (item) => this.#add(item))
+  }
+
+  /** The ring changes only at a tick, so holding keeps exactly the rows that the user saw. */
+  show(view: TailView): void {
+    this.#view = view
+    if (!view.isHeld || !this.#isLive) this.#held = undefined
+    else this.#held ??= { ring: this.#ring.copy(), found: this.#counts.found }
+  }
+
+  get #isLive(): boolean {
+    return this.#query.from === undefined
+  }
+
+  get #isPaused(): boolean {
+    return !this.#isLive && (this.#view.isHeld || this.#counts.found >= this.#view.wanted)
+  }
+
+  /** Call this after each frame, so that a search does not wait for the next tick. */
+  advance(nowMs: number): void {
+    const { behind } = this.reader
+    if (behind.length > 0) this.#release(behind)
+    if (!this.#isPaused) this.reader.grant(nowMs)
+  }
+
+  /** Call this at a steady pace. It returns what the page should show now. */
+  tick(nowMs: number): Snapshot {
+    const { behind, problem, total } = this.reader
+    const isCaughtUp = total !== undefined && behind.length === 0
+    // A stopped search shows all that it has found.
+    this.#release(this.#view.isHeld && !this.#isLive ? [] : behind)
+    this.advance(nowMs)
+    if (problem?.retryable === true && nowMs >= this.#retryAtMs) {
+      this.#retryAtMs = nowMs + (problem.retryAfterMs ?? RETRY_MS)
+      this.reader.open()
+    }
+    const isDone = isCaughtUp && this.#merge.size === 0
+    const hasEnded = isDone && this.#query.to !== undefined
+    if (hasEnded) this.reader.close()
+    const running = isDone ? 'following' : this.#isPaused ? 'paused' : 'reading'
+    const { received, found, skipped } = this.#counts
+    return {
+      phase: total === undefined ? 'starting' : hasEnded ? 'ended' : running,
+      problem,
+      received,
+      found,
+      skipped,
+      total: total ?? 0,
+      missed: found - (this.#held?.found ?? found),
+      ...this.#rates(nowMs, isCaughtUp),
+      ...this.#window(),
+    }
+  }
+
+  #add(item: Received | GapRow): void {
+    if ('gap' in item) {
+      this.#release([])
+      this.#ring.push(item)
+      this.#counts.skipped += item.count
+      return
+    }
+    const isMatch = this.#terms.length === 0 || matches(this.#terms, searchable(item))
+    this.#counts.received++
+    if (isMatch) this.#counts.matched++
+    this.#merge.add(item.partition, Date.parse(item.timestamp), isMatch ? entryOf(item) : undefined)
+  }
+
+  #release(behind: readonly number[]): void {
+    const room = this.#isLive ? Infinity : Math.max(0, this.#view.wanted - this.#counts.found)
+    for (const entry of this.#merge.take(behind, room)) {
+      this.#ring.push(entry)
+      this.#counts.found++
+    }
+  }
+
+  /** The records that existed at the start do not count. */
+  #rates(atMs: number, isCaughtUp: boolean): Pick<Snapshot, 'receivedPerSecond' | 'foundPerSecond'> {
+    const { skipped, matched } = this.#counts
+    const last = this.#samples.at(-1)
+    if (isCaughtUp && (last === undefined || atMs - last.atMs >= 1_000)) {
+      const recent = this.#samples.filter((sample) => atMs - sample.atMs <= RATE_WINDOW_MS + 500)
+      this.#samples = [...recent, { atMs, received: this.#counts.received + skipped, matched }]
+    }
+    const [from, to] = [this.#samples[0], this.#samples.at(-1)]
+    const rateOf = (name: 'received' | 'matched') =>
+      from && to && from !== to ? ((to[name] - from[name]) * 1_000) / (to.atMs - from.atMs) : undefined
+    return { receivedPerSecond: rateOf('received'), foundPerSecond: rateOf('matched') }
+  }
+
+  #window(): Pick<Snapshot, 'first' | 'rows' | 'columns' | 'length' | 'dropped'> {
+    const ring = this.#held?.ring ?? this.#ring
+    const { length, droppedCount } = ring
+    const { count, wantsColumns } = this.#view
+    const first = Math.max(0, Math.min(this.#view.first - (this.#isLive ? 0 : droppedCount), length - count))
+    const items = Array.from({ length: Math.min(count, length) }, (_, index) =>
+      ring.at(this.#isLive ? length - 1 - first - index : first + index)!,
+    )
+    const entries = items.filter((item): item is Entry => !('gap' in item))
+    this.#columns = wantsColumns ? chooseColumns(entries.map(membersOf), this.#columns) : []
+    const rows = items.map((item) => ('gap' in item ? item : rowOf(item, this.#columns, this.#terms)))
+    return { first, rows, columns: this.#columns, length, dropped: droppedCount }
+  }
+}

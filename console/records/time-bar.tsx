@@ -1,0 +1,97 @@
+import { useState } from 'preact/hooks'
+import { api, body } from '../api/client.ts'
+import { useQuery } from '../api/hooks.ts'
+import { plural } from '../ui/format.ts'
+import { setView } from '../ui/router.ts'
+import { shortTimeText } from '../ui/time.ts'
+import { timeIn, timePosition } from './address.ts'
+import type { TailControl } from './use-tail.ts'
+
+const BUCKETS = 120
+const REFRESH_MS = 5_000
+const HEIGHT = 32
+
+/** The number of records over time. The bars of the listed rows, or of the chosen range, are dark. */
+export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
+  const { topic, partition } = query
+  const params = {
+    path: { topic },
+    query: { buckets: BUCKETS, ...(partition !== undefined && { partition }) },
+  }
+  const { data } = useQuery(
+    JSON.stringify(params),
+    (signal) => body(api.GET('/v1/topics/{topic}/histogram', { params, signal })),
+    REFRESH_MS,
+  )
+  /** Times, because the buckets may change during a drag. */
+  const [pointed, setPointed] = useState<{ atMs: number; pressedMs: number | undefined }>()
+  if (data === undefined || data.counts.length === 0) return <div class="time-bar wide-only" />
+
+  const { counts, bucketMs, missingPartitions } = data
+  const startMs = Date.parse(data.from)
+  const endMs = startMs + counts.length * bucketMs
+  const bucketAt = (timeMs: number) =>
+    Math.max(0, Math.min(counts.length - 1, Math.floor((timeMs - startMs) / bucketMs)))
+  // A young topic has few buckets, which would otherwise be very wide.
+  const slots = Math.max(counts.length, BUCKETS / 4)
+  const timeAt = ({ clientX, currentTarget }: PointerEvent): number => {
+    const { left, width } = (currentTarget as Element).getBoundingClientRect()
+    return startMs + ((clientX - left) / width) * slots * bucketMs
+  }
+  const spanOf = (times: readonly number[]) =>
+    [bucketAt(Math.min(...times)), bucketAt(Math.max(...times)) + 1] as const
+  const [fromMs, toMs] = [timeIn(query.from), timeIn(query.to)]
+  const listed = snapshot?.rows.flatMap((row) => ('gap' in row ? [] : row.timeMs)) ?? []
+  const chosen = fromMs !== undefined && toMs !== undefined ? [fromMs, toMs - 1] : listed
+  const [first, end] = spanOf(pointed ? [pointed.atMs, pointed.pressedMs ?? pointed.atMs] : chosen)
+  const range = [startMs + first * bucketMs, startMs + end * bucketMs] as const
+  const most = Math.max(...counts)
+  const bars = (isDark: boolean) =>
+    counts
+      .map((count, index) =>
+        count > 0 && isDark === (index >= first && index < end)
+          ? `M${index + 0.08} ${HEIGHT}h.84v-${Math.max(2, (count / most) * HEIGHT)}h-.84z`
+          : '',
+      )
+      .join('')
+  const release = (): void => {
+    if (pointed?.pressedMs !== undefined)
+      setView({ from: timePosition(range[0]), to: timePosition(range[1]) })
+    setPointed(undefined)
+  }
+  const sum = (values: readonly number[]) =>
+    plural(
+      values.reduce((total, count) => total + count, 0),
+      'record',
+    )
+  const hint =
+    missingPartitions.length > 0
+      ? `${plural(missingPartitions.length, 'partition')} could not be counted`
+      : 'Drag to read a time range'
+  return (
+    <div class="time-bar wide-only small faint">
+      <svg
+        viewBox={`0 0 ${slots} ${HEIGHT}`}
+        preserveAspectRatio="none"
+        role="img"
+        aria-label={`${sum(counts)} from ${shortTimeText(startMs)} to ${shortTimeText(endMs)}. Use From to read a time range.`}
+        onPointerDown={(event) => {
+          event.currentTarget.setPointerCapture(event.pointerId)
+          setPointed({ atMs: timeAt(event), pressedMs: timeAt(event) })
+        }}
+        onPointerMove={(event) => setPointed({ atMs: timeAt(event), pressedMs: pointed?.pressedMs })}
+        onPointerUp={release}
+        onPointerLeave={() => setPointed(undefined)}
+      >
+        {(pointed ?? toMs) !== undefined && <rect x={first} width={end - first} height={HEIGHT} />}
+        <path d={bars(false)} />
+        <path class="dark" d={bars(true)} />
+      </svg>
+      <span>{shortTimeText(startMs)}</span>
+      <span>
+        {pointed ? `${sum(counts.slice(first, end))} from ${range.map(shortTimeText).join(' to ')}` : hint}
+      </span>
+      <span>{shortTimeText(startMs + slots * bucketMs)}</span>
+    </div>
+  )
+}

@@ -1,0 +1,62 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { openStream, type StreamHandle } from '../api/streams.ts'
+import type { Snapshot, TailQuery, TailView } from './tail/messages.ts'
+
+/** A search pauses after this many records, and the list grows by this many as the user scrolls. */
+export const PAGE_ROWS = 500
+
+/** What the user has done to the list. A new query starts afresh. */
+interface ListState extends Pick<TailView, 'first' | 'count' | 'wanted'> {
+  readonly isStopped: boolean
+  readonly isScrolled: boolean
+  /** The position of the row that the keys act on. */
+  readonly cursor: string | undefined
+}
+
+const INITIAL: ListState = {
+  first: 0,
+  count: 40,
+  wanted: PAGE_ROWS,
+  isStopped: false,
+  isScrolled: false,
+  cursor: undefined,
+}
+
+export interface TailControl extends ListState {
+  readonly query: TailQuery
+  /** Changes with the query. */
+  readonly key: string
+  readonly isLive: boolean
+  /** A live list also keeps still while the user scrolls or picks a row. */
+  readonly isHeld: boolean
+  readonly snapshot: Snapshot | undefined
+  change(change: Partial<ListState>): void
+}
+
+/** Runs a query in the worker, and returns the rows that are in view. */
+export function useTail(query: TailQuery, wantsColumns: boolean): TailControl {
+  const key = JSON.stringify(query)
+  const [keyed, setState] = useState({ ...INITIAL, key })
+  const [latest, setLatest] = useState<{ key: string; snapshot: Snapshot }>()
+  const stream = useRef<StreamHandle<TailView>>(undefined)
+  const state = keyed.key === key ? keyed : INITIAL
+  const { first, count, wanted } = state
+  const isLive = query.from === undefined
+  const isHeld = state.isStopped || (isLive && (state.isScrolled || state.cursor !== undefined))
+  const view = { first, count, wanted, isHeld, wantsColumns }
+  useEffect(() => {
+    setState((old) => (old.key === key ? old : { ...INITIAL, key }))
+    stream.current = openStream('tail', { query, view }, (snapshot) => setLatest({ key, snapshot }))
+    return stream.current.close
+  }, [key])
+  useEffect(() => stream.current?.send(view), Object.values(view))
+  return {
+    ...state,
+    query,
+    key,
+    isLive,
+    isHeld,
+    snapshot: latest?.key === key ? latest.snapshot : undefined,
+    change: (change) => setState((old) => ({ ...(old.key === key ? old : INITIAL), ...change, key })),
+  }
+}

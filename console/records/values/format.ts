@@ -1,0 +1,48 @@
+import { hexLines, textOf } from './bytes.ts'
+import { indented, type Token } from './json.ts'
+
+/** A larger value is shown up to here, until the user asks for all of it. */
+export const HEAD_BYTES = 64 * 1024
+/** Each coloured token becomes an element, and the page must create all of them in one short task. */
+const COLOURED_TOKENS_MAX = 2_000
+const BLOCK_CHARACTERS = 4_096
+
+export type Notation = 'json' | 'text' | 'hex'
+
+/** A part of a value. The browser lays out only the blocks that are in view. */
+export type Block = readonly Token[]
+
+/** Formats the first `bytesMax` bytes of a value. */
+export function formatValue(value: Uint8Array, notation: Notation, bytesMax: number): Block[] {
+  const blocks: Token[][] = [[]]
+  let characters = 0
+  let count = 0
+  const add = (token: Token) => {
+    const block = blocks.at(-1)!
+    const kind = count++ < COLOURED_TOKENS_MAX ? token.kind : 'plain'
+    const last = block.at(-1)
+    if (last?.kind === kind) block[block.length - 1] = { kind, text: last.text + token.text }
+    else block.push({ kind, text: token.text })
+    characters += token.text.length
+  }
+  for (const { kind, text } of tokensOf(value, notation, bytesMax)) {
+    // A block begins on a new line, so it ends at a line break where it can.
+    for (const [piece] of text.matchAll(/[^\n]{1,4096}\n?|\n/gu)) {
+      add({ kind, text: piece })
+      if (characters < BLOCK_CHARACTERS * (piece.endsWith('\n') ? 1 : 2)) continue
+      blocks.push([])
+      characters = 0
+    }
+  }
+  return blocks.filter((block) => block.length > 0)
+}
+
+function* tokensOf(value: Uint8Array, notation: Notation, bytesMax: number): Generator<Token> {
+  if (notation === 'json') yield* indented(textOf(value, bytesMax))
+  else if (notation === 'text') yield { kind: 'plain', text: textOf(value, bytesMax) }
+  else
+    for (const [offset, rest] of hexLines(value.subarray(0, bytesMax))) {
+      yield { kind: 'punctuation', text: offset }
+      yield { kind: 'plain', text: rest }
+    }
+}
