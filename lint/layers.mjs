@@ -15,7 +15,7 @@ const GATEWAY_BASE = [
   'gateway/problem.ts',
 ]
 const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
-const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api']
+const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api', 'gateway/feeds']
 const GATEWAY_ENDPOINTS = [
   'gateway/produce',
   'gateway/read',
@@ -64,6 +64,7 @@ export const LAYERS = {
   'partition/records': [...HOST, 'partition/replica'],
   controller: [...BASE, 'observability', 'access', 'jwt', 'partition'],
   statistics: [...BASE, 'observability', 'storage/log-store.ts', 'partition'],
+  'cluster-events': [...BASE, 'partition', 'controller'],
 
   'consumer-groups/machine': [
     'types',
@@ -90,6 +91,7 @@ export const LAYERS = {
   'gateway/records': [...GATEWAY_BASE, 'partitioner.ts', 'gateway/server'],
   'gateway/follow': GATEWAY_RECORDS,
   'gateway/api': GATEWAY_RECORDS,
+  'gateway/feeds': GATEWAY_SHARED,
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
   gateway: [...BASE, 'access', 'limits', 'listener', 'observability'],

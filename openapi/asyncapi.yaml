@@ -59,6 +59,8 @@ channels:
         $ref: "#/components/messages/release"
       auth:
         $ref: "#/components/messages/auth"
+      watch:
+        $ref: "#/components/messages/watch"
       binaryProduce:
         $ref: "#/components/messages/binaryProduce"
       welcome:
@@ -93,6 +95,8 @@ channels:
         $ref: "#/components/messages/authenticated"
       expiring:
         $ref: "#/components/messages/expiring"
+      events:
+        $ref: "#/components/messages/events"
       binaryRecords:
         $ref: "#/components/messages/binaryRecords"
 operations:
@@ -112,6 +116,7 @@ operations:
       - $ref: "#/channels/session/messages/ack"
       - $ref: "#/channels/session/messages/release"
       - $ref: "#/channels/session/messages/auth"
+      - $ref: "#/channels/session/messages/watch"
       - $ref: "#/channels/session/messages/binaryProduce"
   brokerSends:
     action: send
@@ -136,6 +141,7 @@ operations:
       - $ref: "#/channels/session/messages/revoked"
       - $ref: "#/channels/session/messages/authenticated"
       - $ref: "#/channels/session/messages/expiring"
+      - $ref: "#/channels/session/messages/events"
       - $ref: "#/channels/session/messages/binaryRecords"
 components:
   messages:
@@ -252,6 +258,18 @@ components:
             type: auth
             id: "7"
             token: the-key-or-token
+    watch:
+      name: watch
+      title: watch
+      payload:
+        $ref: "#/components/schemas/WatchFrame"
+      examples:
+        - name: watch
+          payload:
+            type: watch
+            id: "8"
+            sid: c
+            feed: cluster
     binaryProduce:
       name: binaryProduce
       title: binaryProduce
@@ -337,6 +355,11 @@ components:
       title: expiring
       payload:
         $ref: "#/components/schemas/ExpiringFrame"
+    events:
+      name: events
+      title: events
+      payload:
+        $ref: "#/components/schemas/EventsFrame"
     binaryRecords:
       name: binaryRecords
       title: binaryRecords
@@ -752,6 +775,93 @@ components:
                 $ref: "#/components/schemas/BinaryRecord"
           additionalProperties: false
       description: "`records` in synod.v1.bin."
+    BrokerEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - broker
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        broker:
+          type: string
+          description: The broker.
+          example: "1"
+        state:
+          type: string
+          enum:
+            - alive
+            - draining
+            - dead
+            - fenced
+            - removed
+        cause:
+          type: string
+          enum:
+            - started
+            - process-ended
+            - silent
+          description: "`started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off."
+      required:
+        - type
+        - time
+        - broker
+        - state
+      additionalProperties: false
+      description: A broker has a new state. For `dead`, the time is that of its last message.
+    ControllerEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - controller
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        ballot:
+          type: string
+          description: The ballot of the new leader.
+          example: 1.2.3
+        leader:
+          type: string
+          description: The new leader.
+          example: "1"
+        previous:
+          type: string
+          description: The leader before it, if there was one.
+          example: "1"
+        reason:
+          type: string
+          enum:
+            - created
+            - failure
+            - shutdown
+            - transfer
+            - stepped-down
+            - reconfiguration
+            - restart
+          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
+        leaderlessMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+          format: int64
+      required:
+        - type
+        - time
+        - ballot
+        - leader
+        - reason
+      additionalProperties: false
+      description: The brokers have elected a controller.
     CreditFrame:
       type: object
       properties:
@@ -898,6 +1008,37 @@ components:
         - problem
       additionalProperties: false
       description: "With `id`: that request failed. With `sid`: that subscription has ended, and all others continue."
+    EventsFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - events
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        events:
+          type: array
+          items:
+            $ref: "#/components/schemas/FeedEvent"
+        cursor:
+          type: string
+          description: The position after these events. Omitted if more follow at once.
+      required:
+        - type
+        - sid
+        - events
+      additionalProperties: false
+      description: Events of a feed. The first such frame has the `id` of the `watch` frame.
     ExpiringFrame:
       type: object
       properties:
@@ -916,6 +1057,22 @@ components:
         - inMs
       additionalProperties: false
       description: The credentials expire soon. Send `auth` with new ones, or the session will be closed.
+    FeedEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          description: Selects the schema of the event. Ignore types that you do not know.
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - type
+        - time
+      additionalProperties: {}
+      description: An event of a feed. Its type determines its other fields.
     GoawayFrame:
       type: object
       properties:
@@ -956,6 +1113,169 @@ components:
         - subs
       additionalProperties: false
       description: Shows that the broker is alive, and reports the progress of each subscription.
+    LeaderEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - leader
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        ballot:
+          type: string
+          description: The ballot of the new leader.
+          example: 1.2.3
+        leader:
+          type: string
+          description: The new leader.
+          example: "1"
+        previous:
+          type: string
+          description: The leader before it, if there was one.
+          example: "1"
+        reason:
+          type: string
+          enum:
+            - created
+            - failure
+            - shutdown
+            - transfer
+            - stepped-down
+            - reconfiguration
+            - restart
+          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
+        leaderlessMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+          format: int64
+      required:
+        - type
+        - time
+        - topic
+        - partition
+        - ballot
+        - leader
+        - reason
+      additionalProperties: false
+      description: A partition has elected a leader.
+    Operation:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The operation’s id.
+          example: op7
+        kind:
+          type: string
+          enum:
+            - move-replicas
+            - drain-broker
+            - remove-broker
+            - repair-broker
+            - replace-store
+            - unsafe-recover
+          description: The kind of change.
+        state:
+          type: string
+          enum:
+            - running
+            - done
+            - failed
+            - cancelled
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        replicas:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The target replicas, preferred leader first.
+        broker:
+          type: string
+          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
+          example: "1"
+        store:
+          type: string
+          description: The store that replaces the lost store, or that continues alone.
+        stepsDone:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of completed steps.
+          format: int64
+        stepsTotal:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "The total number of steps: the replicas of a broker, or the phases of a move."
+          format: int64
+        startedAt:
+          type: string
+          format: date-time
+          description: When the operation was requested.
+          example: 2026-01-31T12:00:00.000Z
+        endedAt:
+          type: string
+          format: date-time
+          description: Omitted while the operation is running.
+          example: 2026-01-31T12:00:00.000Z
+        problem:
+          type: string
+          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
+      required:
+        - id
+        - kind
+        - state
+        - stepsDone
+        - stepsTotal
+        - startedAt
+    OperationEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - operation
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        operation:
+          $ref: "#/components/schemas/Operation"
+      required:
+        - type
+        - time
+        - operation
+      additionalProperties: false
+      description: An operation has begun or ended. It needs the grant `observe`.
     PartitionAssignment:
       type: object
       properties:
@@ -1363,6 +1683,47 @@ components:
       required:
         - partition
       additionalProperties: false
+    ReplicaEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - replica
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        broker:
+          type: string
+          description: The broker that holds the replica.
+          example: "1"
+        state:
+          type: string
+          enum:
+            - lagging
+            - in-sync
+      required:
+        - type
+        - time
+        - topic
+        - partition
+        - broker
+        - state
+      additionalProperties: false
+      description: The replica of a live broker lags by more than MaxLag, or is in sync again.
     ResetFrame:
       type: object
       properties:
@@ -1630,6 +1991,206 @@ components:
         - offset
         - timestamp
       description: A record. In a group, it has an `attempt`.
+    SnapshotBroker:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        url:
+          type: string
+          description: The broker’s URL for clients.
+        state:
+          type: string
+          enum:
+            - alive
+            - draining
+            - dead
+            - fenced
+          description: "`fenced`: reachable, but excluded from voting because its store lost data or was replaced."
+        membership:
+          type: string
+          enum:
+            - active
+            - draining
+          description: A draining broker receives no new replicas.
+        disk:
+          type: string
+          enum:
+            - ok
+            - full
+            - stalled
+          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
+        leaderCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of partitions that the broker leads.
+          format: int64
+        since:
+          type: string
+          format: date-time
+          description: When the broker entered this state, if that is known.
+          example: 2026-01-31T12:00:00.000Z
+        cause:
+          type: string
+          enum:
+            - started
+            - process-ended
+            - silent
+          description: "`started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off."
+        voter:
+          type: boolean
+          description: Whether the broker votes on the metadata.
+        laggingCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of its replicas that lag by more than MaxLag.
+          format: int64
+      required:
+        - id
+        - url
+        - state
+        - membership
+        - leaderCount
+        - voter
+        - laggingCount
+    SnapshotCopies:
+      type: object
+      properties:
+        replicaCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas.
+          format: int64
+        inSyncCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas that are in sync; 0 without a leader.
+          format: int64
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of partitions in this condition.
+          format: int64
+      required:
+        - replicaCount
+        - inSyncCount
+        - partitionCount
+      additionalProperties: false
+    SnapshotEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - snapshot
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        broker:
+          type: string
+          description: The broker whose view this is.
+          example: "1"
+        reset:
+          type: boolean
+          description: The recent history follows, and replaces all events that you have.
+        controller:
+          type: string
+          description: The leader of the metadata. Omitted while there is none.
+          example: "1"
+        majority:
+          type: boolean
+          description: Whether this broker reaches a majority of the voters of the metadata.
+        brokers:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotBroker"
+        topicCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of topics that the caller may see.
+          format: int64
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of their partitions.
+          format: int64
+        copies:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotCopies"
+          description: These partitions, counted by their replicas in sync, fewest first.
+        topics:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotTopic"
+          description: In name order. Omitted if there are more than 200 partitions.
+        operations:
+          type: array
+          items:
+            $ref: "#/components/schemas/Operation"
+          description: The running operations. They need the grant `observe`.
+      required:
+        - type
+        - time
+        - broker
+        - reset
+        - majority
+        - brokers
+        - topicCount
+        - partitionCount
+        - copies
+        - operations
+      additionalProperties: false
+      description: The state of the cluster. It is the first event, and is sent again whenever it changes.
+    SnapshotPartition:
+      type: object
+      properties:
+        leader:
+          type: string
+          description: Omitted while the partition has no leader.
+          example: "1"
+        replicaCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas.
+          format: int64
+        inSyncCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 without a leader. Omitted if the leader has not reported it.
+          format: int64
+      required:
+        - replicaCount
+      additionalProperties: false
+    SnapshotTopic:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotPartition"
+      required:
+        - name
+        - partitions
+      additionalProperties: false
     SubscribeFrame:
       type: object
       properties:
@@ -1786,6 +2347,43 @@ components:
         - lag
         - creditLeft
       additionalProperties: false
+    TopicEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - topic
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        change:
+          type: string
+          enum:
+            - created
+            - altered
+            - deleted
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of its partitions.
+          format: int64
+      required:
+        - type
+        - time
+        - topic
+        - change
+        - partitionCount
+      additionalProperties: false
+      description: A topic was created, altered or deleted.
     UnsubscribeFrame:
       type: object
       properties:
@@ -1815,6 +2413,51 @@ components:
         - sid
       additionalProperties: false
       description: Ends a subscription. The response is `end`.
+    WatchFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - watch
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        feed:
+          type: string
+          enum:
+            - cluster
+          description: The feed to watch.
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        after:
+          type: string
+          maxLength: 1024
+          description: The `cursor` of an earlier `events` frame, to continue after it.
+      required:
+        - type
+        - id
+        - sid
+        - feed
+      additionalProperties: false
+      description: Starts a subscription to a feed of events. `topic` and `partition` are for the feeds of one partition. The response is the first `events` frame, or `error`. It needs no credit, and `unsubscribe` ends it.
     WelcomeFrame:
       type: object
       properties:

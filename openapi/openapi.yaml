@@ -523,6 +523,51 @@ components:
         - token
       additionalProperties: false
       description: Gives the session its credentials, or renews them for the same principal. The response is `authenticated` or `error`. If the handshake had no credentials and the cluster needs some, this must be the first frame.
+    WatchFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - watch
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        feed:
+          type: string
+          enum:
+            - cluster
+          description: The feed to watch.
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        after:
+          type: string
+          maxLength: 1024
+          description: The `cursor` of an earlier `events` frame, to continue after it.
+      required:
+        - type
+        - id
+        - sid
+        - feed
+      additionalProperties: false
+      description: Starts a subscription to a feed of events. `topic` and `partition` are for the feeds of one partition. The response is the first `events` frame, or `error`. It needs no credit, and `unsubscribe` ends it.
     WelcomeFrame:
       type: object
       properties:
@@ -1381,6 +1426,53 @@ components:
         - inMs
       additionalProperties: false
       description: The credentials expire soon. Send `auth` with new ones, or the session will be closed.
+    EventsFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - events
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        events:
+          type: array
+          items:
+            $ref: "#/components/schemas/FeedEvent"
+        cursor:
+          type: string
+          description: The position after these events. Omitted if more follow at once.
+      required:
+        - type
+        - sid
+        - events
+      additionalProperties: false
+      description: Events of a feed. The first such frame has the `id` of the `watch` frame.
+    FeedEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          description: Selects the schema of the event. Ignore types that you do not know.
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - type
+        - time
+      additionalProperties: {}
+      description: An event of a feed. Its type determines its other fields.
     BinaryProduceFrame:
       type: object
       properties:
@@ -1567,6 +1659,534 @@ components:
         - timestamp
       additionalProperties: false
       description: A record whose value follows the header.
+    SnapshotEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - snapshot
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        broker:
+          type: string
+          description: The broker whose view this is.
+          example: "1"
+        reset:
+          type: boolean
+          description: The recent history follows, and replaces all events that you have.
+        controller:
+          type: string
+          description: The leader of the metadata. Omitted while there is none.
+          example: "1"
+        majority:
+          type: boolean
+          description: Whether this broker reaches a majority of the voters of the metadata.
+        brokers:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotBroker"
+        topicCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of topics that the caller may see.
+          format: int64
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of their partitions.
+          format: int64
+        copies:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotCopies"
+          description: These partitions, counted by their replicas in sync, fewest first.
+        topics:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotTopic"
+          description: In name order. Omitted if there are more than 200 partitions.
+        operations:
+          type: array
+          items:
+            $ref: "#/components/schemas/Operation"
+          description: The running operations. They need the grant `observe`.
+      required:
+        - type
+        - time
+        - broker
+        - reset
+        - majority
+        - brokers
+        - topicCount
+        - partitionCount
+        - copies
+        - operations
+      additionalProperties: false
+      description: The state of the cluster. It is the first event, and is sent again whenever it changes.
+    SnapshotBroker:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        url:
+          type: string
+          description: The broker’s URL for clients.
+        state:
+          type: string
+          enum:
+            - alive
+            - draining
+            - dead
+            - fenced
+          description: "`fenced`: reachable, but excluded from voting because its store lost data or was replaced."
+        membership:
+          type: string
+          enum:
+            - active
+            - draining
+          description: A draining broker receives no new replicas.
+        disk:
+          type: string
+          enum:
+            - ok
+            - full
+            - stalled
+          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
+        leaderCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of partitions that the broker leads.
+          format: int64
+        since:
+          type: string
+          format: date-time
+          description: When the broker entered this state, if that is known.
+          example: 2026-01-31T12:00:00.000Z
+        cause:
+          type: string
+          enum:
+            - started
+            - process-ended
+            - silent
+          description: "`started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off."
+        voter:
+          type: boolean
+          description: Whether the broker votes on the metadata.
+        laggingCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of its replicas that lag by more than MaxLag.
+          format: int64
+      required:
+        - id
+        - url
+        - state
+        - membership
+        - leaderCount
+        - voter
+        - laggingCount
+    SnapshotCopies:
+      type: object
+      properties:
+        replicaCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas.
+          format: int64
+        inSyncCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas that are in sync; 0 without a leader.
+          format: int64
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of partitions in this condition.
+          format: int64
+      required:
+        - replicaCount
+        - inSyncCount
+        - partitionCount
+      additionalProperties: false
+    SnapshotTopic:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/SnapshotPartition"
+      required:
+        - name
+        - partitions
+      additionalProperties: false
+    SnapshotPartition:
+      type: object
+      properties:
+        leader:
+          type: string
+          description: Omitted while the partition has no leader.
+          example: "1"
+        replicaCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replicas.
+          format: int64
+        inSyncCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: 0 without a leader. Omitted if the leader has not reported it.
+          format: int64
+      required:
+        - replicaCount
+      additionalProperties: false
+    Operation:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The operation’s id.
+          example: op7
+        kind:
+          type: string
+          enum:
+            - move-replicas
+            - drain-broker
+            - remove-broker
+            - repair-broker
+            - replace-store
+            - unsafe-recover
+          description: The kind of change.
+        state:
+          type: string
+          enum:
+            - running
+            - done
+            - failed
+            - cancelled
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        replicas:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The target replicas, preferred leader first.
+        broker:
+          type: string
+          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
+          example: "1"
+        store:
+          type: string
+          description: The store that replaces the lost store, or that continues alone.
+        stepsDone:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of completed steps.
+          format: int64
+        stepsTotal:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "The total number of steps: the replicas of a broker, or the phases of a move."
+          format: int64
+        startedAt:
+          type: string
+          format: date-time
+          description: When the operation was requested.
+          example: 2026-01-31T12:00:00.000Z
+        endedAt:
+          type: string
+          format: date-time
+          description: Omitted while the operation is running.
+          example: 2026-01-31T12:00:00.000Z
+        problem:
+          type: string
+          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
+      required:
+        - id
+        - kind
+        - state
+        - stepsDone
+        - stepsTotal
+        - startedAt
+    BrokerEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - broker
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        broker:
+          type: string
+          description: The broker.
+          example: "1"
+        state:
+          type: string
+          enum:
+            - alive
+            - draining
+            - dead
+            - fenced
+            - removed
+        cause:
+          type: string
+          enum:
+            - started
+            - process-ended
+            - silent
+          description: "`started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off."
+      required:
+        - type
+        - time
+        - broker
+        - state
+      additionalProperties: false
+      description: A broker has a new state. For `dead`, the time is that of its last message.
+    LeaderEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - leader
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        ballot:
+          type: string
+          description: The ballot of the new leader.
+          example: 1.2.3
+        leader:
+          type: string
+          description: The new leader.
+          example: "1"
+        previous:
+          type: string
+          description: The leader before it, if there was one.
+          example: "1"
+        reason:
+          type: string
+          enum:
+            - created
+            - failure
+            - shutdown
+            - transfer
+            - stepped-down
+            - reconfiguration
+            - restart
+          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
+        leaderlessMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+          format: int64
+      required:
+        - type
+        - time
+        - topic
+        - partition
+        - ballot
+        - leader
+        - reason
+      additionalProperties: false
+      description: A partition has elected a leader.
+    ControllerEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - controller
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        ballot:
+          type: string
+          description: The ballot of the new leader.
+          example: 1.2.3
+        leader:
+          type: string
+          description: The new leader.
+          example: "1"
+        previous:
+          type: string
+          description: The leader before it, if there was one.
+          example: "1"
+        reason:
+          type: string
+          enum:
+            - created
+            - failure
+            - shutdown
+            - transfer
+            - stepped-down
+            - reconfiguration
+            - restart
+          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
+        leaderlessMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+          format: int64
+      required:
+        - type
+        - time
+        - ballot
+        - leader
+        - reason
+      additionalProperties: false
+      description: The brokers have elected a controller.
+    ReplicaEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - replica
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        broker:
+          type: string
+          description: The broker that holds the replica.
+          example: "1"
+        state:
+          type: string
+          enum:
+            - lagging
+            - in-sync
+      required:
+        - type
+        - time
+        - topic
+        - partition
+        - broker
+        - state
+      additionalProperties: false
+      description: The replica of a live broker lags by more than MaxLag, or is in sync again.
+    TopicEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - topic
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        change:
+          type: string
+          enum:
+            - created
+            - altered
+            - deleted
+        partitionCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of its partitions.
+          format: int64
+      required:
+        - type
+        - time
+        - topic
+        - change
+        - partitionCount
+      additionalProperties: false
+      description: A topic was created, altered or deleted.
+    OperationEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - operation
+        time:
+          type: string
+          format: date-time
+          description: When it happened.
+          example: 2026-01-31T12:00:00.000Z
+        operation:
+          $ref: "#/components/schemas/Operation"
+      required:
+        - type
+        - time
+        - operation
+      additionalProperties: false
+      description: An operation has begun or ended. It needs the grant `observe`.
     TopicList:
       type: object
       properties:
@@ -3195,6 +3815,16 @@ components:
             description: A broker.
             example: "1"
           description: Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.
+        dev:
+          type: object
+          properties:
+            restartAfterMs:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: How long a killed broker stays down. Omitted with `--no-restart`.
+              format: int64
+          description: Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.
       required:
         - id
         - broker
@@ -3489,87 +4119,6 @@ components:
         - bucketMs
         - counts
         - missingPartitions
-    Operation:
-      type: object
-      properties:
-        id:
-          type: string
-          description: The operation’s id.
-          example: op7
-        kind:
-          type: string
-          enum:
-            - move-replicas
-            - drain-broker
-            - remove-broker
-            - repair-broker
-            - replace-store
-            - unsafe-recover
-          description: The kind of change.
-        state:
-          type: string
-          enum:
-            - running
-            - done
-            - failed
-            - cancelled
-        topic:
-          type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a topic.
-          example: orders
-        partition:
-          type: integer
-          minimum: 0
-          maximum: 99999
-          description: The partition number, starting at 0.
-          format: int64
-        replicas:
-          type: array
-          items:
-            type: string
-            description: A broker.
-            example: "1"
-          description: The target replicas, preferred leader first.
-        broker:
-          type: string
-          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
-          example: "1"
-        store:
-          type: string
-          description: The store that replaces the lost store, or that continues alone.
-        stepsDone:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The number of completed steps.
-          format: int64
-        stepsTotal:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: "The total number of steps: the replicas of a broker, or the phases of a move."
-          format: int64
-        startedAt:
-          type: string
-          format: date-time
-          description: When the operation was requested.
-          example: 2026-01-31T12:00:00.000Z
-        endedAt:
-          type: string
-          format: date-time
-          description: Omitted while the operation is running.
-          example: 2026-01-31T12:00:00.000Z
-        problem:
-          type: string
-          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
-      required:
-        - id
-        - kind
-        - state
-        - stepsDone
-        - stepsTotal
-        - startedAt
     Replicas:
       type: object
       properties:
@@ -10313,6 +10862,148 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/events:
+    get:
+      operationId: followCluster
+      tags:
+        - cluster
+      summary: Follow what happens in the cluster, as server-sent events
+      description: Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+      parameters:
+        - schema:
+            type: string
+            maxLength: 1024
+            description: The last id received, to continue after it.
+          required: false
+          description: The last id received, to continue after it.
+          name: after
+          in: query
+        - schema:
+            type: string
+            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          required: false
+          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          name: ticket
+          in: query
+        - schema:
+            type: string
+            description: The last id received. Overrides `after`.
+          required: false
+          description: The last id received. Overrides `after`.
+          name: last-event-id
+          in: header
+      responses:
+        "200":
+          description: The events.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            text/event-stream:
+              schema:
+                type: string
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `draining`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/brokers/{broker}/kill:
+    post:
+      operationId: killBroker
+      tags:
+        - cluster
+      summary: Kill a broker of a development cluster
+      description: Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^\d{1,5}$
+            description: The id of a broker.
+            example: "1"
+          required: true
+          description: The id of a broker.
+          name: broker
+          in: path
+      responses:
+        "202":
+          description: The broker is about to be killed.
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
           content:
             application/problem+json:
               schema:

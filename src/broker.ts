@@ -15,7 +15,7 @@ import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
 import { ManagementServer } from './gateway/management.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from './gateway/options.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
 import { countStages, type Stages } from './observability/stages.ts'
@@ -48,8 +48,8 @@ export interface RunningBroker {
  * Starts a broker on this machine: a `Composition` on LevelDB, HTTP and the system clock, with a gateway and metrics.
  * Resolves when it listens. Rejects with one sentence if a port is in use, or the folder is damaged or locked.
  */
-export async function startBroker(config: BrokerConfig): Promise<RunningBroker> {
-  const broker = await Broker.open(config)
+export async function startBroker(config: BrokerConfig, dev?: DevSupervisor): Promise<RunningBroker> {
+  const broker = await Broker.open(config, dev)
   try {
     await broker.listen()
   } catch (error) {
@@ -69,6 +69,7 @@ interface Parts {
   readonly auditLogger: Logger
   readonly metrics: Metrics
   readonly stages: Stages
+  readonly dev: DevSupervisor | undefined
 }
 
 class Broker implements RunningBroker {
@@ -90,7 +91,7 @@ class Broker implements RunningBroker {
   #markReady: () => void = () => {}
   #markDone: (error?: unknown) => void = () => {}
 
-  static async open(config: BrokerConfig): Promise<Broker> {
+  static async open(config: BrokerConfig, dev: DevSupervisor | undefined): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
     const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
@@ -111,12 +112,12 @@ class Broker implements RunningBroker {
       onWarning: warn,
       onDamaged: (report) => storeEvents.emit('damage', report),
     })
-    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages })
+    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev })
   }
 
   constructor(
     config: BrokerConfig,
-    { store, storeEvents, secrets, logger, auditLogger, metrics, stages }: Parts,
+    { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev }: Parts,
   ) {
     this.id = config.brokerId
     this.#config = config
@@ -167,7 +168,7 @@ class Broker implements RunningBroker {
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
     secrets.on('change', (change) => this.#secretsChanged(change))
-    this.#gateway = this.#buildGateway()
+    this.#gateway = this.#buildGateway(dev)
     this.#management = new ManagementServer({
       health: () => this.#composition.ports.cluster.health(),
       metrics: () => metrics.render(),
@@ -243,11 +244,12 @@ class Broker implements RunningBroker {
     if (change.event === 'cluster-secrets-changed') control?.services.access.changed({ hasNewSecrets: true })
   }
 
-  #buildGateway(): Gateway {
+  #buildGateway(dev: DevSupervisor | undefined): Gateway {
     const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
       this.#config
     const tls = this.#secrets.tls.public
     return new Gateway(this.#composition.ports, {
+      dev,
       autoCreateTopics,
       autoCreateGroups,
       console: this.#config.console,

@@ -170,6 +170,7 @@ export class Composition {
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     control.services.access.caughtUp()
+    control.services.events.caughtUp()
     engine.audit.start(control.services.auditTopic)
     this.damage.start()
     this.#monitors.clock.start()
@@ -198,6 +199,7 @@ export class Composition {
     this.engine.consistencyChecks.stop()
     this.engine.audit.stop()
     this.#control?.services.groups.stop()
+    this.#control?.services.events.stop()
     for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
 

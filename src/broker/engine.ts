@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import { crc32 } from 'node:zlib'
 import { AuditLog } from '../audit/audit-log.ts'
 import { ShardTopic } from '../consumer-groups/coordinator/shard.ts'
@@ -17,6 +18,7 @@ import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import { Loop } from '../partition/replica/loop.ts'
 import { Registry } from '../partition/hosting/registry.ts'
+import type { ReplicaEvents } from '../partition/replica/replica-history.ts'
 import type { ReplicaHost } from '../partition/replica/replica-host.ts'
 import { Router } from '../partition/routing/router.ts'
 import { Snapshots } from '../partition/replica/snapshots.ts'
@@ -62,6 +64,7 @@ export interface Engine extends Environment {
   readonly consistencyChecks: ConsistencyChecks
   readonly router: Router
   readonly host: ReplicaHost
+  readonly replicaEvents: EventEmitter<ReplicaEvents>
   /** Hosting opens the shards of consumer groups through it, and their service listens to it. */
   readonly shardTopic: ShardTopic
   readonly audit: AuditLog
@@ -76,6 +79,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
   const registry = new Registry()
   const loop = new Loop(clock, () => !store.isSyncing)
   const time = new ClusterTime({ ...environment, nowMs: () => clock.nowMs() })
+  const wallMs = () => time.nowMs()
   const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const error = (sentence: string) => logger.error({}, sentence)
   const shared = { ...environment, self: brokerId, registry, time, lossDetector, error, fatal }
@@ -109,6 +113,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     isAlive: (broker) => heartbeats.isAlive(broker),
     send: (to, digest) => transport.sendDigest(to, digest),
   })
+  const replicaEvents = new EventEmitter<ReplicaEvents>()
   const host: ReplicaHost = {
     loop,
     store,
@@ -119,6 +124,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     queued: { bytes: 0, bytesMax: config.memory.appendQueueBytesMax },
     stages: environment.stages,
     tracer: new Tracer(brokerId, () => clock.nowMs()),
+    observer: { events: replicaEvents, wallMs, heardAtMs: (peer) => heartbeats.lastContact(peer).heardAtMs },
     send: (to, group, message) => transport.sendMessage(to, group, message),
     links: () => heartbeats.view,
     applied: (position) => consistencyChecks.applied(position),
@@ -126,15 +132,10 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
   }
   const shardTopic = new ShardTopic({
     partitions: config.groupShards,
-    wallMs: () => time.nowMs(),
+    wallMs,
     checkpointEntries: config.overrides?.checkpointEntries,
   })
-  const audit = new AuditLog({
-    auditLogger: logger,
-    ...environment,
-    broker: brokerId,
-    wallMs: () => time.nowMs(),
-  })
+  const audit = new AuditLog({ auditLogger: logger, ...environment, broker: brokerId, wallMs })
   const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
-  return { ...shared, self, audit, ...parts }
+  return { ...shared, self, audit, replicaEvents, ...parts }
 }

@@ -78,6 +78,7 @@ export function gatewayPorts(options: {
       featureLevel: () => options.services()?.status.featureLevel(),
       brokers: () => options.services()?.status.brokers() ?? [],
       describe: async () => services().status.describe(),
+      watch: (request) => services().events.watch(request),
       health: options.health,
     },
   }

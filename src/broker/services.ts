@@ -1,4 +1,5 @@
 import { auditTopic } from './audit-topic.ts'
+import { ClusterEvents } from '../cluster-events/cluster-events.ts'
 import { groupService } from '../consumer-groups/service.ts'
 import { AccessService } from '../controller/access/access-service.ts'
 import { ClusterStatus } from '../controller/cluster-status.ts'
@@ -25,6 +26,7 @@ export type Services = Readonly<ReturnType<typeof buildServices>>
 /** The services of a broker that belongs to a cluster. Each one adds its own calls to `router.calls`. */
 export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Monitors) {
   const { self, config, metadata, heartbeats, store, router } = engine
+  const wallMs = () => engine.time.nowMs()
   const health = {
     /** A broker counts only if it runs on its registered store. */
     isAlive(broker: BrokerId) {
@@ -37,13 +39,20 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     ...health,
     group,
     clusterId: () => store.identity.clusterId,
-    wallMs: () => engine.time.nowMs(),
+    wallMs,
     random: () => engine.clock.random(),
   })
   const calls = new ControllerCalls(group, controller, router, engine.newId)
   const log = new PartitionLog(engine, fullDisk, config.produceTimeoutMs)
   const directory = new TopicDirectory(group, calls)
   const leaderships = new Leaderships(engine)
+  const status = new ClusterStatus({
+    ...engine,
+    self: self.broker,
+    group,
+    leaderships,
+    fencedReason: () => engine.voteEligibility.reason,
+  })
   return {
     log,
     clientLog: new OwnWritesLog(log),
@@ -56,7 +65,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       calls: router.calls,
       clock: engine.clock,
       log: engine.logger,
-      wallMs: () => engine.time.nowMs(),
+      wallMs,
       clusterSecrets: () => engine.secrets.all(),
       isAlive: (broker) => heartbeats.isAlive(broker),
       isLocal:
@@ -64,7 +73,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       hasLostWrites: () => engine.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     }),
-    groups: groupService({ ...engine, wallMs: () => engine.time.nowMs(), log, directory, controller: calls }),
+    groups: groupService({ ...engine, wallMs, log, directory, controller: calls }),
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
@@ -72,18 +81,13 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     statistics: statisticsService({
       ...engine,
       disk,
-      wallMs: () => engine.time.nowMs(),
+      wallMs,
       liveBrokers: () =>
         metadata.brokers().flatMap(({ id }) => (id === self.broker || heartbeats.isAlive(id) ? [id] : [])),
       isInternal: (partition) => isInternalTopic(metadata.partition(partition)?.topic.name ?? ''),
     }),
     leaderships,
-    status: new ClusterStatus({
-      ...engine,
-      self: self.broker,
-      group,
-      leaderships,
-      fencedReason: () => engine.voteEligibility.reason,
-    }),
+    status,
+    events: new ClusterEvents({ ...engine, self: self.broker, group, status, wallMs }),
   }
 }

@@ -145,6 +145,12 @@ export class Detector {
     if (state !== undefined) state.isRefused = true
   }
 
+  /** When the peer's last message arrived (-Infinity if none has), and whether its process is known to be gone. */
+  lastContact(peer: BrokerId): { readonly heardAtMs: number; readonly isRefused: boolean } {
+    const { heardAtMs = -Infinity, isRefused = false } = this.#peers.get(peer) ?? {}
+    return { heardAtMs, isRefused }
+  }
+
   /** The liveness part of the next heartbeat. It consumes a sequence number, so the caller must send it. */
   heartbeat(to: BrokerId, nowMs: number): Pulse {
     const state = this.#peers.get(to)

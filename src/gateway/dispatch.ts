@@ -9,12 +9,12 @@ import type { BodyKind, Route } from './api/endpoint.ts'
 import { RouteTable } from './api/route-table.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
-import { sentToEventSource } from './read/events.ts'
 import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/admission.ts'
 import { admit, admitAgain, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
+import { sentToEventSource } from './server/event-stream.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
 import { withResourceMetadata } from './server/protected-resource.ts'
@@ -201,7 +201,8 @@ export class Dispatcher {
     const isIdempotent =
       request.headers['idempotency-key'] !== undefined || request.headers['producer-id'] !== undefined
     const problem = toProblem(error, context.requestId, context.path, isIdempotent)
-    if (context.operationId === 'followEvents' && sentToEventSource(request, response, problem)) return
+    if (context.operationId?.startsWith('follow') === true && sentToEventSource(request, response, problem))
+      return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
     const explained = withResourceMetadata(withCredentialsHint(problem, request), context.ports, context.host)

@@ -8,6 +8,13 @@ import { NO_STAGES, type Stages } from '../observability/stages.ts'
  */
 export const STALL_MS_MAX = 120_000
 
+/** The `synod dev` process that has started this broker and its peers. */
+export interface DevSupervisor {
+  /** Undefined if it does not restart brokers. */
+  readonly restartAfterMs: number | undefined
+  kill(broker: string): void
+}
+
 const MIB = 1024 * 1024
 
 export const DEFAULT_GATEWAY_OPTIONS = {
@@ -17,6 +24,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   autoCreateGroups: true,
   /** With `read-only`, the broker rejects changes that come from the cluster's own pages. */
   console: 'on' as 'on' | 'read-only' | 'off',
+  /** Set only under `synod dev`. */
+  dev: undefined as DevSupervisor | undefined,
   /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   allowedOrigins: [] as readonly string[],
   /** Topics that any web page may produce to and read, including pages opened from a file. */

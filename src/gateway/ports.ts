@@ -3,6 +3,8 @@ import type { Author } from '../access/principal.ts'
 import type { Audit } from '../audit/events.ts'
 import type { Statistics } from '../statistics/port.ts'
 import type { ConsumerGroups } from '../types/consumer-groups.ts'
+import type { ClusterEvent, ClusterFeedOptions } from '../types/events/cluster-events.ts'
+import type { Feed } from '../types/events/feed.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
@@ -89,6 +91,8 @@ export interface ClusterView {
   brokers(): readonly BrokerStatus[]
   /** Like `brokers`, but asks each broker for its exact `leaderCount`. */
   describe(): Promise<readonly BrokerStatus[]>
+  /** A snapshot and the recent history, then each change. It needs no majority. */
+  watch(options: ClusterFeedOptions): Feed<ClusterEvent>
   /** A broker is ready once it has recovered its store and registered with the controller. */
   health(): Health
 }

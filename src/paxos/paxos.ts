@@ -20,7 +20,7 @@ import { assertStepInvariants } from './invariants.ts'
 import { releaseTailTick, serveChosen } from './log/learner.ts'
 import type { Message, MessageKind } from './messages.ts'
 import type { PaxosOptions, PaxosTuning } from './options.ts'
-import { countInSync, describeProgress } from './log/progress.ts'
+import { countInSync, describeProgress, voterBits, type VoterTest } from './log/progress.ts'
 import { onAccepted, onOwnDurable, onPropose } from './log/proposer.ts'
 import { hasPassedBarrier, onReadAck, onReadIndex, onReadProbe, readsTick } from './log/reads.ts'
 import { beginConfiguration, noteProgress, onLearners, onReconfigure } from './membership/reconfigure.ts'
@@ -331,6 +331,11 @@ export class Paxos {
   /** In-sync voters as of the last event, the leader included; 0 when it does not lead. */
   get inSyncCount(): number {
     return this.#core.leadership === undefined ? 0 : countInSync(this.#core, this.#core.leadership)
+  }
+
+  /** One bit for each of `configuration.voters` that passes the test; 0 when it does not lead. */
+  voterBits(test: VoterTest): number {
+    return this.#core.leadership === undefined ? 0 : voterBits(this.#core, this.#core.leadership, test)
   }
 
   /** A leader reports all voters and learners. Other replicas report only themselves. */

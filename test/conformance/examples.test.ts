@@ -114,6 +114,8 @@ test('the documented example of every operation works', async (t) => {
   const ordered = operations.toSorted((one, other) => rankOf(one.operation) - rankOf(other.operation))
   for (const { method, path, operation: described } of ordered) {
     const { operationId, responses } = described
+    // The example would take away the broker that the other examples need. cluster-events/feed.test.ts covers it.
+    if (operationId === 'killBroker') continue
     const etag = (await call(url, '/v1/topics/orders')).headers.get('etag') ?? ''
     const { address, init } = requestOf(method, path, described, { etag, operation, delivery, key })
     if (key !== undefined)
@@ -128,7 +130,7 @@ test('the documented example of every operation works', async (t) => {
       continue
     }
     const response = await fetch(`${url}${address}`, { ...init, signal: AbortSignal.timeout(30_000) })
-    const isEndless = operationId === 'streamTopic' || operationId === 'followEvents'
+    const isEndless = /\/(?:stream|events)$/.test(path)
     const text = isEndless ? await firstPiece(response) : await response.text()
     const what = `${method} ${address} -> ${response.status} ${text.slice(0, 300)}`
     assert.ok(String(response.status) in responses, what)
@@ -171,6 +173,7 @@ test('the documented frame examples work', async (t) => {
     ping: 'pong',
     seek: 'subscribed',
     unsubscribe: 'end',
+    watch: 'events',
   }
   for (const [name, answer] of Object.entries(answers)) {
     socket.send(JSON.stringify(messages[name]?.examples?.[0]?.payload))

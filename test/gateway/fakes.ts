@@ -55,6 +55,10 @@ export class FakeCluster implements ClusterView {
     return Promise.resolve(this.#brokers)
   }
 
+  watch(): never {
+    throw new SynodError('no-leader', 'The fake cluster has no events.')
+  }
+
   health() {
     return {
       live: true,

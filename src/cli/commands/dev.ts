@@ -73,8 +73,9 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
     // SYNOD_KEY may belong to another cluster.
     useCredential(() => undefined)
     const reporter = options.json === true ? jsonReporter(output) : textReporter(output, options)
-    const supervisor = new Supervisor(brokerSpecs(folder, cluster, options), {
-      restartDelayMs: options.restart ? RESTART_DELAY_MS : undefined,
+    const restartDelayMs = options.restart ? RESTART_DELAY_MS : undefined
+    const supervisor = new Supervisor(brokerSpecs(folder, cluster, options, restartDelayMs), {
+      restartDelayMs,
       killAfterMs: KILL_AFTER_MS,
       onEvent: (event) => {
         if (event.kind === 'removed') forgetBroker(folder, event.id)

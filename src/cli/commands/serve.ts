@@ -12,6 +12,8 @@ export type ConfigFlags = ConfigInput['flags']
 interface ServeOptions {
   readonly config?: string
   readonly readyJson?: boolean
+  /** From `synod dev`: after how many milliseconds it restarts a broker, or 'never'. */
+  readonly devRestart?: string
 }
 
 /** The line that `--ready-json` prints for the parent process. */
@@ -37,6 +39,7 @@ export function addCommand(program: Command, output: Output): void {
     .command('serve')
     .description('run one broker in this process')
     .option('--ready-json', 'print one line of JSON when ready, and stop when standard input ends')
+    .addOption(new Option('--dev-restart <ms>').hideHelp())
   const flags = addConfigFlags(command)
   command.action(async (options: ServeOptions) => serve(options, flags(), output))
 }
@@ -69,7 +72,7 @@ async function serve(options: ServeOptions, flags: ConfigFlags, output: Output):
   const stopRequested = stopRequest(options.readyJson === true)
   try {
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
-    await run(config, stopRequested, options.readyJson === true, output)
+    await run(config, stopRequested, options, output)
   } catch (error) {
     const failure = asCommandError(error)
     if (options.readyJson === true) {
@@ -88,13 +91,16 @@ async function serve(options: ServeOptions, flags: ConfigFlags, output: Output):
 async function run(
   config: BrokerConfig,
   stopRequested: Promise<void>,
-  isJson: boolean,
+  { readyJson: isJson = false, devRestart }: ServeOptions,
   output: Output,
 ): Promise<void> {
   setFlagsFromString(COLLECT_LATER)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../index.ts')
-  const starting = startBroker(config)
+  // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
+  const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
+  const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }
+  const starting = startBroker(config, dev)
   // A stop request must also work while the start hangs.
   const broker = await Promise.race([starting, stopRequested.then(() => undefined)])
   if (broker === undefined) return stopWithin(async () => (await starting).stop())

@@ -23,6 +23,7 @@ export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
   { host, memory, allowedOrigins, anyOriginTopics }: BrokerOptions,
+  restartDelayMs: number | undefined,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
   const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
@@ -37,6 +38,7 @@ export function brokerSpecs(
       '--internal-host': '127.0.0.1',
       '--internal-port': String(internalPort),
       '--seeds': seeds,
+      '--dev-restart': String(restartDelayMs ?? 'never'),
       '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
       '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),

@@ -38,6 +38,8 @@ interface Broker {
   child?: ChildProcess | undefined
   url?: string | undefined
   isRemoved: boolean
+  /** A client has asked for its process to be killed. */
+  isKillRequested?: boolean
   ended: Promise<void>
   restartTimer?: NodeJS.Timeout
 }
@@ -48,6 +50,7 @@ export interface RunningProcess {
   readonly pid: number
 }
 
+const KILLED_ON_REQUEST = 'it was killed by SIGKILL, as requested in the console or the API'
 const LOG_FILE_BYTES_MAX = 16 * 1024 * 1024
 
 /**
@@ -119,7 +122,8 @@ export class Supervisor {
           broker.child = undefined
           broker.url = undefined
           ended()
-          const sentence = failure?.message ?? reason
+          const sentence = broker.isKillRequested === true ? KILLED_ON_REQUEST : (failure?.message ?? reason)
+          broker.isKillRequested = false
           // A removal is not a startup failure.
           if (broker.isRemoved) resolve()
           reject(
@@ -141,6 +145,7 @@ export class Supervisor {
         const line = parseReadyLine(text)
         if (line === undefined) return
         if ('removed' in line) broker.isRemoved = true
+        else if ('kill' in line) this.#killOnRequest(line.kill)
         else if ('url' in line) {
           broker.url = line.url
           this.#options.onEvent({ kind: 'ready', id: spec.id, pid: child.pid ?? 0, url: line.url, isRestart })
@@ -150,6 +155,11 @@ export class Supervisor {
         }
       })
     })
+  }
+
+  #killOnRequest(id: string): void {
+    const broker = this.#brokers.find(({ spec }) => spec.id === id)
+    if (broker?.child !== undefined) broker.isKillRequested = broker.child.kill('SIGKILL')
   }
 
   #onEnded(broker: Broker, pid: number, reason: string): void {
@@ -166,12 +176,14 @@ export class Supervisor {
 type ChildLine =
   | { readonly url: string }
   | { readonly removed: true }
+  | { readonly kill: string }
   | { readonly error: string; readonly hint: string | undefined; readonly exitCode: number }
 
 function parseReadyLine(text: string): ChildLine | undefined {
   try {
     const line = JSON.parse(text) as Readonly<Record<string, unknown>>
     if (line['removed'] === true) return { removed: true }
+    if (typeof line['kill'] === 'string') return { kill: line['kill'] }
     if (line['ready'] === true) return { url: String(line['url']) }
     if (line['ready'] !== false) return undefined
     const hint = typeof line['hint'] === 'string' ? line['hint'] : undefined

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import type { GroupStart } from '../../partition/hosting/group-kind.ts'
 import { MachineGroup } from '../../partition/hosting/machine-group.ts'
 import type { Clock } from '../../time/clock.ts'
@@ -16,6 +17,8 @@ const CHECKPOINTS_LEVEL: FeatureLevel = 2
 
 /** This broker's replica of the metadata. The broker that leads this group is the controller. */
 export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
+  /** `applied`: the metadata has changed, and this broker has acted on it. */
+  readonly events = new EventEmitter<{ applied: [MetadataApplied] }>()
   readonly waiting = new AppliedWaiters()
   /** The last slot that was stored but not applied at the start, and that may change keys or issuers. */
   readonly heldAccessSlot: number
@@ -64,8 +67,9 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
     return this.waiting.reached(slot, timeoutMs, this.#clock)
   }
 
-  protected override applied({ events }: MetadataApplied): void {
-    for (const event of events) this.#onEvent(event)
+  protected override applied(applied: MetadataApplied): void {
+    for (const event of applied.events) this.#onEvent(event)
+    this.events.emit('applied', applied)
   }
 
   protected override wasReset(): void {

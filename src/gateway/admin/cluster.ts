@@ -35,6 +35,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
         featureLevel: ports.cluster.featureLevel(),
         brokerCount: brokers.length,
         aliveCount: brokers.filter(({ state }) => state === 'alive').length,
+        dev: options.dev && { restartAfterMs: options.dev.restartAfterMs },
         fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
       }
       return c.json(controller === undefined ? body : { ...body, controller: String(controller) }, 200)

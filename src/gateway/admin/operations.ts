@@ -7,6 +7,7 @@ import type { Operation } from '../../types/operation.ts'
 import { operationListSchema, operationSchema, replicasSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { operationJson } from '../api/operation-json.ts'
 import { brokerParams, integerParameter, partitionParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -18,7 +19,6 @@ import {
   UNREACHABLE,
 } from '../api/responses.ts'
 import { findTopicPartition } from './partitions.ts'
-import { operationJson } from './to-json.ts'
 
 const LIST_LIMIT = 100
 const BROKER_ID_MAX = 65_535

@@ -1,10 +1,9 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { BrokerStats } from '../../statistics/port.ts'
-import type { Operation } from '../../types/operation.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
 import type { Topic } from '../../types/topic.ts'
-import type { brokerSchema, operationSchema, paxosSchema } from '../api/cluster-schemas.ts'
+import type { brokerSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
 import type { PartitionState } from '../ports.ts'
 
@@ -92,27 +91,4 @@ export function brokerJson(
     reason: broker.reason,
     pendingStore: broker.pendingStore,
   }
-}
-
-export function operationJson(operation: Operation): z.infer<typeof operationSchema> {
-  const { id, subject, state, stepsDone, stepsTotal, startedAtMs, endedAtMs, problem } = operation
-  return {
-    id,
-    kind: subject.kind,
-    state,
-    ...subjectJson(subject),
-    stepsDone,
-    stepsTotal,
-    startedAt: new Date(startedAtMs).toISOString(),
-    ...(endedAtMs === undefined ? {} : { endedAt: new Date(endedAtMs).toISOString() }),
-    problem,
-  }
-}
-
-function subjectJson(subject: Operation['subject']): Partial<z.infer<typeof operationSchema>> {
-  if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
-    return { broker: String(subject.broker), store: subject.store }
-  if (subject.kind !== 'move-replicas') return { broker: String(subject.broker) }
-  const { topic, partition, target } = subject
-  return { topic, partition, replicas: target.map(String) }
 }

@@ -83,6 +83,12 @@ export const clusterSchema = z
     fencedBrokers: z
       .array(brokerIdSchema('A broker.'))
       .describe('Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.'),
+    dev: z
+      .object({
+        restartAfterMs: count('How long a killed broker stays down. Omitted with `--no-restart`.').optional(),
+      })
+      .optional()
+      .describe('Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.'),
   })
   .openapi('Cluster')
 

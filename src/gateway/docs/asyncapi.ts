@@ -1,4 +1,5 @@
 import { VERSION } from '../../version.ts'
+import { EVENT_SCHEMAS } from '../feeds/feeds.ts'
 import { CLOSE_CODE, CLOSE_REASONS } from '../ws/close-code.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../ws/frame-size.ts'
 import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
@@ -26,6 +27,7 @@ const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   unsubscribe: { type: 'unsubscribe', id: '5', sid: 'a' },
   ack: { type: 'ack', id: '6', sid: 'b', positions: [{ partition: 0, nextOffset: 1 }] },
   release: { type: 'release', sid: 'b', partitions: [{ partition: 0 }] },
+  watch: { type: 'watch', id: '8', sid: 'c', feed: 'cluster' },
   auth: { type: 'auth', id: '7', token: 'the-key-or-token' },
 }
 
@@ -84,7 +86,9 @@ export function asyncapiDocument(): object {
           },
         ]),
       ),
-      schemas: schemasOf([...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName)),
+      schemas: schemasOf(
+        [...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName).concat(Object.keys(EVENT_SCHEMAS)),
+      ),
     },
   }
 }

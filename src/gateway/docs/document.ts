@@ -6,6 +6,7 @@ import { REQUIREMENTS } from '../../access/requirements.ts'
 import { VERSION } from '../../version.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { ACCESS_CODES, withProblems } from '../api/responses.ts'
+import { EVENT_SCHEMAS } from '../feeds/feeds.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
 
 const OPTIONAL_CREDENTIALS = [{ bearer: [] }, {}]
@@ -51,6 +52,7 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
   // No operation references the frames, but generated clients need their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
+  for (const [name, event] of Object.entries(EVENT_SCHEMAS)) app.openAPIRegistry.register(name, event)
   return app.getOpenAPI31Document(INFO)
 }
 

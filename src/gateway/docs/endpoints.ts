@@ -5,6 +5,7 @@ import { BROWSER_ENDPOINTS } from '../access/browser-endpoints.ts'
 import { CALLER_ENDPOINTS } from '../access/caller-endpoints.ts'
 import { ISSUER_ENDPOINTS } from '../access/issuer-endpoints.ts'
 import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
+import { CLUSTER_EVENTS_ENDPOINT, KILL_ENDPOINT } from '../admin/cluster-events.ts'
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
@@ -43,6 +44,8 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   ...STATISTICS_ENDPOINTS,
+  CLUSTER_EVENTS_ENDPOINT,
+  KILL_ENDPOINT,
   ...OPERATION_ENDPOINTS,
   ...CALLER_ENDPOINTS,
   ...BROWSER_ENDPOINTS,

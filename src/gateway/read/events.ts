@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { SynodError, type ErrorCode } from '../../errors.ts'
+import { SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { jsonLine } from '../../types/json-line.ts'
 import { encodeCursor } from '../follow/cursor.ts'
@@ -8,22 +8,19 @@ import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import type { ReadTarget } from '../follow/target.ts'
-import { toProblem, type Problem } from '../problem.ts'
+import { toProblem } from '../problem.ts'
 import { recordJson } from '../records/record-json.ts'
 import type { RequestContext } from '../server/context.ts'
+import { endWithRetry, EVENT_STREAM_HEADERS, problemEvent } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
-import { redirected, streamHeaders } from '../server/response.ts'
+import { redirected } from '../server/response.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
 import { streamRecords, type StreamInput } from './stream-records.ts'
 
 /** Chunks are small, because each record gets an event id of up to 8 KiB. */
 const CHUNK_BYTES_MAX = 64 * 1024
-const RETRY_MS = 1_000
-const HEADERS = streamHeaders('text/event-stream')
-/** Not retryable in general, but an open page should keep trying: the topic may be created a moment later. */
-const RECONNECT_CODES: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
 
 /**
  * Sends one server-sent event per record. Its id is the cursor after the record.
@@ -43,31 +40,6 @@ export async function handleEvents(
     if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
     endWithRetry(response, toProblem(error, requestId, path))
   }
-}
-
-/**
- * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets
- * transient failures as a `problem` event, also those before the handler, as when a starting broker cannot check
- * credentials yet. Returns false, without responding, for other clients and failures.
- */
-export function sentToEventSource(
-  request: IncomingMessage,
-  response: ServerResponse,
-  problem: Problem,
-): boolean {
-  const isEventSource = request.headers.accept?.includes('text/event-stream') === true
-  if (!isEventSource || !(problem.retryable || RECONNECT_CODES.includes(problem.code))) return false
-  response.writeHead(200, HEADERS)
-  endWithRetry(response, problem)
-  return true
-}
-
-function endWithRetry(response: ServerResponse, problem: Problem): void {
-  response.end(`retry: ${Math.max(RETRY_MS, problem.retryAfterMs ?? 0)}\n${problemEvent(problem)}`)
-}
-
-function problemEvent(problem: Problem): string {
-  return `event: problem\ndata: ${jsonLine(problem)}\n`
 }
 
 /** The newest position wins: `from` is as old as the page, and a browser that reconnects updates only the header. */
@@ -92,7 +64,7 @@ async function follow(
     return
   const ended = watchRequest(context, response, 'stream')
   ended.throwIfAborted()
-  response.writeHead(200, HEADERS)
+  response.writeHead(200, EVENT_STREAM_HEADERS)
   if (request.method === 'HEAD') return void response.end()
   const left = disconnectSignal(response)
   while (!response.destroyed) {

@@ -21,9 +21,9 @@ import { withoutPort } from './client-address.ts'
  */
 export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials'
 
-/** A requirement, and the names that it applies to. */
+/** A rule, and the names that it applies to. */
 export interface Need {
-  readonly requirement: Requirement
+  readonly requirement: AccessRule
   readonly target: Target
 }
 

@@ -1,7 +1,6 @@
-import { authorize } from '../../access/requirements.ts'
 import type { Meter } from '../../limits/meter.ts'
 import type { Problem } from '../problem.ts'
-import type { Need } from '../server/caller.ts'
+import { checkRule, type Need } from '../server/caller.ts'
 import type { LongRequests } from '../server/long-requests.ts'
 import { closeCodeOf } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'
@@ -80,7 +79,7 @@ export class SimpleSession implements ServedSocket {
       const unwatch = longRequests.add(meter.principal, {
         kind: 'stream',
         meter,
-        check: (current) => authorize(current, need.requirement, need.target),
+        check: (current) => void checkRule(current, need.requirement, need.target),
         end: (error) => {
           this.#fail(error)
           // A client that ignores the close frame must not keep its share of a group.

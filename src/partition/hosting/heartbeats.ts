@@ -65,6 +65,10 @@ export class Heartbeats {
     return this.#view?.peers.get(broker)?.alive ?? false
   }
 
+  lastContact(peer: BrokerId): ReturnType<Detector['lastContact']> {
+    return this.#options.detector.lastContact(peer)
+  }
+
   /** The peer is alive and not draining, and its disk is neither full nor stalled. */
   mayLead(broker: BrokerId): boolean {
     return isFitToLead(this.#view?.peers.get(broker))

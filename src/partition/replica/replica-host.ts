@@ -11,6 +11,7 @@ import type { Tracer } from '../../trace/tracer.ts'
 import type { CatchUpPace } from './catch-up-pace.ts'
 import type { Loop } from './loop.ts'
 import type { QueuedBytes, Waiting } from './proposals.ts'
+import type { ReplicaObserver } from './replica-history.ts'
 import type { Snapshots } from './snapshots.ts'
 import type { StateMachine } from './state-machine.ts'
 
@@ -26,6 +27,7 @@ export interface ReplicaHost {
   readonly stages: Pick<Stages, 'queue' | 'replication' | 'apply'>
   /** Without it, the replicas keep no trace. */
   readonly tracer?: Tracer
+  readonly observer?: ReplicaObserver
   send(to: BrokerId, group: GroupId, message: Message): void
   /** The failure detector's current view. Undefined until it has one. */
   links(): LinkView | undefined

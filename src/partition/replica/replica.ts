@@ -16,6 +16,7 @@ import { LeaderRequests } from './leader-requests.ts'
 import { Outbox } from './outbox.ts'
 import type { TurnTaker } from './loop.ts'
 import { Proposals, REFUSALS, type Waiting } from './proposals.ts'
+import { ReplicaHistory } from './replica-history.ts'
 import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
 import type { StateMachine } from './state-machine.ts'
 
@@ -28,6 +29,8 @@ export class Replica<Result> implements TurnTaker {
   readonly machine: StateMachine<Result>
   readonly paxos: Paxos
   readonly trace: Recorder | undefined
+  /** Undefined if the host has no observer. */
+  readonly history: ReplicaHistory | undefined
   readonly #self: BrokerId
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
@@ -55,8 +58,9 @@ export class Replica<Result> implements TurnTaker {
     this.#outbox = new Outbox(options.host, options.group, this.trace, options.isUrgent)
     this.#applier = new Applier(options, this.#proposals, push)
     const { self, tuning, recovered } = options
-    const { checksum, bootNumber } = options.host
+    const { checksum, bootNumber, observer } = options.host
     this.paxos = new Paxos({ self, tuning, checksum, bootNumber }, recovered)
+    this.history = observer && new ReplicaHistory(this.group, self.broker, this.paxos, observer)
   }
 
   get appliedSlot(): Slot {
@@ -192,6 +196,7 @@ export class Replica<Result> implements TurnTaker {
       if (deadlineMs !== undefined && deadlineMs <= moment.nowMs) this.#step({ kind: 'tick' }, moment)
       this.#proposals.expire(moment.nowMs)
       if (this.#isHolding && !this.#mustHold) this.#offerAgain()
+      this.history?.turnEnded()
       this.#listener.turnEnded()
     } catch (error) {
       this.#host.fatal(error)
@@ -261,6 +266,7 @@ export class Replica<Result> implements TurnTaker {
       this.trace?.effect(effect)
       this.#execute(effect)
     }
+    this.history?.stepped(event, moment.nowMs)
   }
 
   #execute(effect: Effect): void {

@@ -67,18 +67,39 @@ function lateMs(core: Core, leadership: Leadership, missing: number): number {
  * Updates and counts the in-sync voters, including the leader. A voter rejoins at half of MaxLag, to avoid flapping.
  */
 export function countInSync(core: Core, leadership: Leadership): number {
-  const { maxLagSlots, maxLagMs } = core.tuning
   let count = 1
   for (const peer of leadership.peers) {
-    const part = peer.isInSync ? 1 : 2
-    peer.isInSync =
-      peer.state === 'synced' &&
-      core.isAlive(peer.broker) &&
-      lagSlots(core, peer) <= maxLagSlots / part &&
-      lagMs(core, leadership, peer) <= maxLagMs / part
+    peer.isInSync = isInSync(core, leadership, peer)
     if (peer.isInSync) count++
   }
   return count
+}
+
+function isInSync(core: Core, leadership: Leadership, peer: Peer): boolean {
+  if (peer.state !== 'synced' || !core.isAlive(peer.broker)) return false
+  return isWithinMaxLag(core, leadership, peer, peer.isInSync ? 1 : 2)
+}
+
+function isWithinMaxLag(core: Core, leadership: Leadership, peer: Peer, part: number): boolean {
+  const { maxLagSlots, maxLagMs } = core.tuning
+  return lagSlots(core, peer) <= maxLagSlots / part && lagMs(core, leadership, peer) <= maxLagMs / part
+}
+
+export type VoterTest = 'alive' | 'in-sync' | 'beyond-max-lag'
+
+/** One bit for each voter that passes the test, in the order of the voters. It changes no state. */
+export function voterBits(core: Core, leadership: Leadership, test: VoterTest): number {
+  let bits = test === 'beyond-max-lag' ? 0 : 1 << core.voters.indexOf(core.self)
+  for (const peer of leadership.peers)
+    if (passes(core, leadership, peer, test)) bits |= 1 << core.voters.indexOf(peer.broker)
+  return bits
+}
+
+function passes(core: Core, leadership: Leadership, peer: Peer, test: VoterTest): boolean {
+  if (test === 'alive') return core.isAlive(peer.broker)
+  if (test === 'in-sync') return isInSync(core, leadership, peer)
+  // The leader does not know the log of a voter that has not promised yet.
+  return peer.state !== 'preparing' && !isWithinMaxLag(core, leadership, peer, 1)
 }
 
 /** Whether the replica is a learner and close enough to become a voter (docs/protocol.md#reconfiguration). */

@@ -700,6 +700,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/cluster/events": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Follow what happens in the cluster, as server-sent events
+         * @description Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+         */
+        get: operations["followCluster"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/brokers/{broker}/kill": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Kill a broker of a development cluster
+         * @description Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+         */
+        post: operations["killBroker"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/partitions/{partition}/replicas": {
         parameters: {
             query?: never;
@@ -1387,6 +1427,35 @@ export interface components {
             /** @description A key, a token or a JWT. */
             token: string;
         };
+        /** @description Starts a subscription to a feed of events. `topic` and `partition` are for the feeds of one partition. The response is the first `events` frame, or `error`. It needs no credit, and `unsubscribe` ends it. */
+        WatchFrame: {
+            /** @enum {string} */
+            type: "watch";
+            /** @description A request id that the client chooses. The response repeats it. */
+            id: string;
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            /**
+             * @description The feed to watch.
+             * @enum {string}
+             */
+            feed: "cluster";
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic?: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /** @description The `cursor` of an earlier `events` frame, to continue after it. */
+            after?: string;
+        };
         /** @description The first frame. A session that needs credentials gets it after its `auth`. */
         WelcomeFrame: {
             /** @enum {string} */
@@ -1857,6 +1926,34 @@ export interface components {
              */
             inMs: number;
         };
+        /** @description Events of a feed. The first such frame has the `id` of the `watch` frame. */
+        EventsFrame: {
+            /** @enum {string} */
+            type: "events";
+            /** @description A request id that the client chooses. The response repeats it. */
+            id?: string;
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            events: components["schemas"]["FeedEvent"][];
+            /** @description The position after these events. Omitted if more follow at once. */
+            cursor?: string;
+        };
+        /** @description An event of a feed. Its type determines its other fields. */
+        FeedEvent: {
+            /** @description Selects the schema of the event. Ignore types that you do not know. */
+            type: string;
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+        } & {
+            [key: string]: unknown;
+        };
         /** @description `produce` in synod.v1.bin. */
         BinaryProduceFrame: {
             /** @enum {string} */
@@ -1987,6 +2084,362 @@ export interface components {
              * @description Bytes of the value, which follows the header; a tombstone has none.
              */
             size?: number;
+        };
+        /** @description The state of the cluster. It is the first event, and is sent again whenever it changes. */
+        SnapshotEvent: {
+            /** @enum {string} */
+            type: "snapshot";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The broker whose view this is.
+             * @example 1
+             */
+            broker: string;
+            /** @description The recent history follows, and replaces all events that you have. */
+            reset: boolean;
+            /**
+             * @description The leader of the metadata. Omitted while there is none.
+             * @example 1
+             */
+            controller?: string;
+            /** @description Whether this broker reaches a majority of the voters of the metadata. */
+            majority: boolean;
+            brokers: components["schemas"]["SnapshotBroker"][];
+            /**
+             * Format: int64
+             * @description The number of topics that the caller may see.
+             */
+            topicCount: number;
+            /**
+             * Format: int64
+             * @description The number of their partitions.
+             */
+            partitionCount: number;
+            /** @description These partitions, counted by their replicas in sync, fewest first. */
+            copies: components["schemas"]["SnapshotCopies"][];
+            /** @description In name order. Omitted if there are more than 200 partitions. */
+            topics?: components["schemas"]["SnapshotTopic"][];
+            /** @description The running operations. They need the grant `observe`. */
+            operations: components["schemas"]["Operation"][];
+        };
+        SnapshotBroker: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            /** @description The broker’s URL for clients. */
+            url: string;
+            /**
+             * @description `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
+             * @enum {string}
+             */
+            state: "alive" | "draining" | "dead" | "fenced";
+            /**
+             * @description A draining broker receives no new replicas.
+             * @enum {string}
+             */
+            membership: "active" | "draining";
+            /**
+             * @description Whether the broker’s disk accepts writes. Omitted for a dead broker.
+             * @enum {string}
+             */
+            disk?: "ok" | "full" | "stalled";
+            /**
+             * Format: int64
+             * @description The number of partitions that the broker leads.
+             */
+            leaderCount: number;
+            /**
+             * Format: date-time
+             * @description When the broker entered this state, if that is known.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            since?: string;
+            /**
+             * @description `started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off.
+             * @enum {string}
+             */
+            cause?: "started" | "process-ended" | "silent";
+            /** @description Whether the broker votes on the metadata. */
+            voter: boolean;
+            /**
+             * Format: int64
+             * @description The number of its replicas that lag by more than MaxLag.
+             */
+            laggingCount: number;
+        };
+        SnapshotCopies: {
+            /**
+             * Format: int64
+             * @description The number of replicas.
+             */
+            replicaCount: number;
+            /**
+             * Format: int64
+             * @description The number of replicas that are in sync; 0 without a leader.
+             */
+            inSyncCount: number;
+            /**
+             * Format: int64
+             * @description The number of partitions in this condition.
+             */
+            partitionCount: number;
+        };
+        SnapshotTopic: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            name: string;
+            partitions: components["schemas"]["SnapshotPartition"][];
+        };
+        SnapshotPartition: {
+            /**
+             * @description Omitted while the partition has no leader.
+             * @example 1
+             */
+            leader?: string;
+            /**
+             * Format: int64
+             * @description The number of replicas.
+             */
+            replicaCount: number;
+            /**
+             * Format: int64
+             * @description 0 without a leader. Omitted if the leader has not reported it.
+             */
+            inSyncCount?: number;
+        };
+        Operation: {
+            /**
+             * @description The operation’s id.
+             * @example op7
+             */
+            id: string;
+            /**
+             * @description The kind of change.
+             * @enum {string}
+             */
+            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover";
+            /** @enum {string} */
+            state: "running" | "done" | "failed" | "cancelled";
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic?: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition?: number;
+            /** @description The target replicas, preferred leader first. */
+            replicas?: string[];
+            /**
+             * @description The broker whose replicas are moved, whose store is replaced, or that continues alone.
+             * @example 1
+             */
+            broker?: string;
+            /** @description The store that replaces the lost store, or that continues alone. */
+            store?: string;
+            /**
+             * Format: int64
+             * @description The number of completed steps.
+             */
+            stepsDone: number;
+            /**
+             * Format: int64
+             * @description The total number of steps: the replicas of a broker, or the phases of a move.
+             */
+            stepsTotal: number;
+            /**
+             * Format: date-time
+             * @description When the operation was requested.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            startedAt: string;
+            /**
+             * Format: date-time
+             * @description Omitted while the operation is running.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            endedAt?: string;
+            /** @description Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. */
+            problem?: string;
+        };
+        /** @description A broker has a new state. For `dead`, the time is that of its last message. */
+        BrokerEvent: {
+            /** @enum {string} */
+            type: "broker";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The broker.
+             * @example 1
+             */
+            broker: string;
+            /** @enum {string} */
+            state: "alive" | "draining" | "dead" | "fenced" | "removed";
+            /**
+             * @description `started`: a new process runs. `process-ended`: its port refuses connections. `silent`: it does not respond, and may be paused or cut off.
+             * @enum {string}
+             */
+            cause?: "started" | "process-ended" | "silent";
+        };
+        /** @description A partition has elected a leader. */
+        LeaderEvent: {
+            /** @enum {string} */
+            type: "leader";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * @description The ballot of the new leader.
+             * @example 1.2.3
+             */
+            ballot: string;
+            /**
+             * @description The new leader.
+             * @example 1
+             */
+            leader: string;
+            /**
+             * @description The leader before it, if there was one.
+             * @example 1
+             */
+            previous?: string;
+            /**
+             * @description `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
+             * @enum {string}
+             */
+            reason: "created" | "failure" | "shutdown" | "transfer" | "stepped-down" | "reconfiguration" | "restart";
+            /**
+             * Format: int64
+             * @description How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+             */
+            leaderlessMs?: number;
+        };
+        /** @description The brokers have elected a controller. */
+        ControllerEvent: {
+            /** @enum {string} */
+            type: "controller";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The ballot of the new leader.
+             * @example 1.2.3
+             */
+            ballot: string;
+            /**
+             * @description The new leader.
+             * @example 1
+             */
+            leader: string;
+            /**
+             * @description The leader before it, if there was one.
+             * @example 1
+             */
+            previous?: string;
+            /**
+             * @description `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
+             * @enum {string}
+             */
+            reason: "created" | "failure" | "shutdown" | "transfer" | "stepped-down" | "reconfiguration" | "restart";
+            /**
+             * Format: int64
+             * @description How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+             */
+            leaderlessMs?: number;
+        };
+        /** @description The replica of a live broker lags by more than MaxLag, or is in sync again. */
+        ReplicaEvent: {
+            /** @enum {string} */
+            type: "replica";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * @description The broker that holds the replica.
+             * @example 1
+             */
+            broker: string;
+            /** @enum {string} */
+            state: "lagging" | "in-sync";
+        };
+        /** @description A topic was created, altered or deleted. */
+        TopicEvent: {
+            /** @enum {string} */
+            type: "topic";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /** @enum {string} */
+            change: "created" | "altered" | "deleted";
+            /**
+             * Format: int64
+             * @description The number of its partitions.
+             */
+            partitionCount: number;
+        };
+        /** @description An operation has begun or ended. It needs the grant `observe`. */
+        OperationEvent: {
+            /** @enum {string} */
+            type: "operation";
+            /**
+             * Format: date-time
+             * @description When it happened.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            operation: components["schemas"]["Operation"];
         };
         TopicList: {
             items: components["schemas"]["TopicSummary"][];
@@ -3044,6 +3497,14 @@ export interface components {
             aliveCount: number;
             /** @description Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons. */
             fencedBrokers: string[];
+            /** @description Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works. */
+            dev?: {
+                /**
+                 * Format: int64
+                 * @description How long a killed broker stays down. Omitted with `--no-restart`.
+                 */
+                restartAfterMs?: number;
+            };
         };
         BrokerList: {
             items: components["schemas"]["Broker"][];
@@ -3230,63 +3691,6 @@ export interface components {
             counts: number[];
             /** @description Partitions that are not counted, because none of their replicas responded. */
             missingPartitions: number[];
-        };
-        Operation: {
-            /**
-             * @description The operation’s id.
-             * @example op7
-             */
-            id: string;
-            /**
-             * @description The kind of change.
-             * @enum {string}
-             */
-            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover";
-            /** @enum {string} */
-            state: "running" | "done" | "failed" | "cancelled";
-            /**
-             * @description The name of a topic.
-             * @example orders
-             */
-            topic?: string;
-            /**
-             * Format: int64
-             * @description The partition number, starting at 0.
-             */
-            partition?: number;
-            /** @description The target replicas, preferred leader first. */
-            replicas?: string[];
-            /**
-             * @description The broker whose replicas are moved, whose store is replaced, or that continues alone.
-             * @example 1
-             */
-            broker?: string;
-            /** @description The store that replaces the lost store, or that continues alone. */
-            store?: string;
-            /**
-             * Format: int64
-             * @description The number of completed steps.
-             */
-            stepsDone: number;
-            /**
-             * Format: int64
-             * @description The total number of steps: the replicas of a broker, or the phases of a move.
-             */
-            stepsTotal: number;
-            /**
-             * Format: date-time
-             * @description When the operation was requested.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            startedAt: string;
-            /**
-             * Format: date-time
-             * @description Omitted while the operation is running.
-             * @example 2026-01-31T12:00:00.000Z
-             */
-            endedAt?: string;
-            /** @description Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. */
-            problem?: string;
         };
         Replicas: {
             /** @description The brokers that should hold the partition, preferred leader first. */
@@ -9191,6 +9595,167 @@ export interface operations {
             };
             /** @description `no-leader`, `no-quorum` */
             503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    followCluster: {
+        parameters: {
+            query?: {
+                /** @description The last id received, to continue after it. */
+                after?: string;
+                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+                ticket?: string;
+            };
+            header?: {
+                /** @description The last id received. Overrides `after`. */
+                "last-event-id"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The events. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `draining` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    killBroker: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The broker is about to be killed. */
+            202: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -1,3 +1,4 @@
+import { FEEDS } from '../../feeds/feeds.ts'
 import type { Need } from '../../server/caller.ts'
 import type { ClientFrame, ClientFrameOf } from './session-frames.ts'
 
@@ -15,6 +16,7 @@ export const FRAME_ACCESS = {
     requirement: group === undefined ? 'read' : 'consume',
     target: { topic, group: group?.name },
   }),
+  watch: ({ feed, topic }) => ({ requirement: FEEDS[feed].rule, target: { topic } }),
   produce: ({ topic }) => ({ requirement: 'produce', target: { topic } }),
   credit: 'subscription',
   seek: 'subscription',

@@ -13,6 +13,7 @@ import {
 } from '../../api/schemas.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
 import { ACCESS_CLIENT_FRAMES, ACCESS_SERVER_FRAMES } from './access-frames.ts'
+import { FEED_CLIENT_FRAMES, FEED_SERVER_FRAMES } from './feed-frames.ts'
 import { id, sid } from './frame-ids.ts'
 import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-frames.ts'
 
@@ -226,6 +227,7 @@ export const CLIENT_FRAMES = {
   ping,
   ...GROUP_CLIENT_FRAMES,
   ...ACCESS_CLIENT_FRAMES,
+  ...FEED_CLIENT_FRAMES,
 } as const
 
 export const SERVER_FRAMES = {
@@ -241,6 +243,7 @@ export const SERVER_FRAMES = {
   pong,
   ...GROUP_SERVER_FRAMES,
   ...ACCESS_SERVER_FRAMES,
+  ...FEED_SERVER_FRAMES,
 } as const
 
 /** For example, `subscribe` becomes SubscribeFrame. */

@@ -10,7 +10,7 @@ export function paceSession(
   byteCount: number,
 ): void {
   // The other frames only steer work that has been paid for.
-  if (type !== 'produce' && type !== 'subscribe' && type !== 'seek') return
+  if (type !== 'produce' && type !== 'subscribe' && type !== 'seek' && type !== 'watch') return
   meter.pay('requestsPerSecond', 1)
   if (type === 'produce') meter.pay('produceBytesPerSecond', byteCount)
   const first = pauseAfter(meter, type)

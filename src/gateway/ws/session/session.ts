@@ -1,6 +1,6 @@
-import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { toProblem } from '../../problem.ts'
+import { checkRule } from '../../server/caller.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { auditError, auditSecretUse } from '../../server/request-audit.ts'
 import type { Timers } from '../../../time/clock.ts'
@@ -213,18 +213,21 @@ export class Session implements ServedSocket {
     paceSession(this.#connection, this.#options.meter, frame.type, data.length)
     const need = needOf(frame)
     try {
-      if (need !== undefined) authorize(this.#access.principal, need.requirement, need.target)
+      if (need !== undefined) checkRule(this.#access.principal, need.requirement, need.target)
     } catch (error) {
-      const path = `/v1/topics/${need?.target.topic}`
+      const topic = need?.target.topic
+      const path = topic === undefined ? SESSION_PATH : `/v1/topics/${topic}`
       auditError({ ...this.#context(), path }, `frame:${frame.type}`, error)
       // With a sid, the error would end a running subscription that happens to have the same one.
-      const isNew = frame.type === 'subscribe' && !this.#subscriptions.has(frame.sid)
+      const isNew =
+        (frame.type === 'subscribe' || frame.type === 'watch') && !this.#subscriptions.has(frame.sid)
       return this.#sendError(error, { id: idOf(frame), sid: isNew ? frame.sid : undefined })
     }
     switch (frame.type) {
       case 'auth':
         return this.#access.authenticate(frame)
       case 'subscribe':
+      case 'watch':
         return this.#subscriptions.subscribe(frame)
       case 'credit':
         return this.#subscriptions.grant(frame)

@@ -1,13 +1,13 @@
 import type { Principal } from '../../../access/principal.ts'
-import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { draining } from '../../problem.ts'
-import type { Need } from '../../server/caller.ts'
+import { checkRule, type Need } from '../../server/caller.ts'
 import type { RequestContext } from '../../server/context.ts'
 import type { Ending } from '../groups/consumer.ts'
 import type { GroupRequest } from '../groups/group-subscription.ts'
 import { Pings } from '../groups/pings.ts'
-import { FRAME_ACCESS } from './frame-access.ts'
+import { needOf } from './frame-access.ts'
+import { SessionFeed } from './session-feed.ts'
 import type { ClientFrameOf, SubscriptionState } from './session-frames.ts'
 import { SessionGroup, type SessionGroupOptions } from './session-group.ts'
 import { findStart, SessionSubscription } from './session-subscription.ts'
@@ -17,7 +17,7 @@ export const SUBSCRIPTIONS_MAX = 64
 /** Pending start lookups, including those of subscriptions that have since ended, and groups that are being left. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 
-type Subscription = SessionSubscription | SessionGroup
+type Subscription = SessionSubscription | SessionGroup | SessionFeed
 
 export interface SubscriptionTableOptions extends Omit<SessionGroupOptions, 'pings' | 'onFailed'> {
   readonly sendError: (
@@ -57,13 +57,13 @@ export class SubscriptionTable {
 
   states(): SubscriptionState[] {
     return [...this.#subscriptions].flatMap(([sid, subscription]) => {
-      const state = subscription.state()
+      const state = subscription instanceof SessionFeed ? undefined : subscription.state()
       return state === undefined ? [] : { sid, ...state }
     })
   }
 
-  subscribe(frame: ClientFrameOf<'subscribe'>): void {
-    const { id, sid, group } = frame
+  subscribe(frame: ClientFrameOf<'subscribe' | 'watch'>): void {
+    const { id, sid } = frame
     const { sendError, onFull } = this.#options
     if (this.#subscriptions.has(sid)) {
       const detail = `The subscription '${sid}' already exists.`
@@ -74,8 +74,9 @@ export class SubscriptionTable {
       return onFull(new SynodError('overloaded', detail, { hint: 'Open another session for more.' }), id)
     }
     if (this.#hasTooManyStarts()) return this.#rejectTooManyStarts(id)
-    if (group === undefined) this.#subscribeToTopic(frame)
-    else this.#subscribeToGroup(frame, group)
+    if (frame.type === 'watch') this.#watch(frame)
+    else if (frame.group === undefined) this.#subscribeToTopic(frame)
+    else this.#subscribeToGroup(frame, frame.group)
   }
 
   /** Ends the subscriptions that the principal may not have. */
@@ -83,7 +84,7 @@ export class SubscriptionTable {
     for (const [sid, subscription] of this.#subscriptions) {
       const { requirement, target } = this.#needs.get(subscription)!
       try {
-        authorize(principal, requirement, target)
+        checkRule(principal, requirement, target)
       } catch (error) {
         this.#drop(sid, subscription, error, this.#starting.get(subscription))
       }
@@ -92,7 +93,8 @@ export class SubscriptionTable {
 
   /** Ignores an unknown sid: the grant may have been in flight when the subscription ended. */
   grant(frame: ClientFrameOf<'credit'>): void {
-    this.#subscriptions.get(frame.sid)?.grant(frame)
+    const subscription = this.#subscriptions.get(frame.sid)
+    if (!(subscription instanceof SessionFeed)) subscription?.grant(frame)
   }
 
   /** An ack without an id has no response, so its error ends the subscription. The client must not miss it. */
@@ -121,6 +123,12 @@ export class SubscriptionTable {
         new SynodError('invalid-field', `The subscription '${sid}' belongs to a group.`, { hint }),
         { id },
       )
+    }
+    if (subscription instanceof SessionFeed) {
+      const hint = 'Send `unsubscribe`, and then `watch` with `after`.'
+      return sendError(new SynodError('invalid-field', `The subscription '${sid}' is a feed.`, { hint }), {
+        id,
+      })
     }
     const target = subscription?.target
     if (subscription === undefined || target === undefined) return this.#rejectUnknownSid(id, sid)
@@ -193,9 +201,17 @@ export class SubscriptionTable {
     void this.#trackStart(frame, subscription, subscription.subscribe(frame, group, this.#options.context()))
   }
 
-  #add(frame: ClientFrameOf<'subscribe'>, subscription: Subscription): void {
+  #watch(frame: ClientFrameOf<'watch'>): void {
+    const { connection, codec, context } = this.#options
+    const onFailed = (error: unknown): void => this.#fail(frame.sid, feed, error)
+    const feed: SessionFeed = new SessionFeed({ connection, codec, onFailed })
+    this.#add(frame, feed)
+    void this.#trackStart(frame, feed, feed.start(frame, context()))
+  }
+
+  #add(frame: ClientFrameOf<'subscribe' | 'watch'>, subscription: Subscription): void {
     this.#subscriptions.set(frame.sid, subscription)
-    this.#needs.set(subscription, FRAME_ACCESS.subscribe(frame))
+    this.#needs.set(subscription, needOf(frame)!)
   }
 
   async #begin(
@@ -210,7 +226,7 @@ export class SubscriptionTable {
 
   /** A failed `subscribe` ends the subscription. A failed `seek` leaves it unchanged. */
   async #trackStart(
-    { type, id, sid }: ClientFrameOf<'subscribe' | 'seek'>,
+    { type, id, sid }: ClientFrameOf<'subscribe' | 'watch' | 'seek'>,
     subscription: Subscription,
     starting: Promise<void>,
   ): Promise<void> {

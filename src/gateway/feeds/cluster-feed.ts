@@ -1,0 +1,86 @@
+import { permits } from '../../access/requirements.ts'
+import type { BrokerSummary, ClusterEvent, ClusterSnapshot } from '../../types/events/cluster-events.ts'
+import { operationJson } from '../api/operation-json.ts'
+import { CLUSTER_EVENT_SCHEMAS, type ClusterEventJson } from './cluster-schemas.ts'
+import { leadershipJson } from './event-schemas.ts'
+import type { FeedDefinition } from './feed.ts'
+
+export const CLUSTER_FEED: FeedDefinition = {
+  rule: 'credentials',
+  schemas: CLUSTER_EVENT_SCHEMAS,
+  async *open({ ports, meter }, { after }, signal) {
+    const feed = ports.cluster.watch({
+      after,
+      signal,
+      // The meter always has the caller's current rights.
+      seesTopic: (topic) => permits(meter.principal.grants, 'see-topic', { topic }),
+      seesOperations: () => permits(meter.principal.grants, 'observe'),
+    })
+    for await (const { events, cursor } of feed) yield { events: events.map(eventJson), cursor }
+  },
+}
+
+function eventJson(event: ClusterEvent): ClusterEventJson {
+  const time = new Date(event.timeMs).toISOString()
+  const { type } = event
+  switch (type) {
+    case 'snapshot':
+      return { type, time, ...snapshotJson(event) }
+    case 'broker':
+      return { type, time, broker: String(event.broker), state: event.state, cause: event.cause }
+    case 'leader':
+      return {
+        type,
+        time,
+        topic: event.topic,
+        partition: event.partition,
+        ...leadershipJson(event.leadership),
+      }
+    case 'controller':
+      return { type, time, ...leadershipJson(event.leadership) }
+    case 'replica': {
+      const { topic, partition, broker, isLagging } = event
+      return {
+        type,
+        time,
+        topic,
+        partition,
+        broker: String(broker),
+        state: isLagging ? 'lagging' : 'in-sync',
+      }
+    }
+    case 'topic':
+      return { type, time, topic: event.topic, change: event.change, partitionCount: event.partitionCount }
+    case 'operation':
+      return { type, time, operation: operationJson(event.operation) }
+  }
+}
+
+function snapshotJson(snapshot: ClusterSnapshot) {
+  return {
+    broker: String(snapshot.broker),
+    reset: snapshot.isReset,
+    controller: snapshot.controller?.toString(),
+    majority: snapshot.hasMajority,
+    brokers: snapshot.brokers.map(brokerJson),
+    topicCount: snapshot.topicCount,
+    partitionCount: snapshot.partitionCount,
+    copies: [...snapshot.copies],
+    topics: snapshot.topics?.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map((partition) => ({ ...partition, leader: partition.leader?.toString() })),
+    })),
+    operations: snapshot.operations.map(operationJson),
+  }
+}
+
+function brokerJson({ id, publicUrl, sinceMs, isVoter, membership, ...rest }: BrokerSummary) {
+  return {
+    id: String(id),
+    url: publicUrl,
+    ...rest,
+    since: sinceMs === undefined ? undefined : new Date(sinceMs).toISOString(),
+    membership: membership === 'active' ? ('active' as const) : ('draining' as const),
+    voter: isVoter,
+  }
+}
