@@ -15,7 +15,13 @@ const GATEWAY_BASE = [
   'gateway/problem.ts',
 ]
 const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
-const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api', 'gateway/feeds']
+const GATEWAY_SHARED = [
+  ...GATEWAY_RECORDS,
+  'gateway/follow',
+  'gateway/api',
+  'gateway/feeds',
+  'gateway/gate.ts',
+]
 const GATEWAY_ENDPOINTS = [
   'gateway/produce',
   'gateway/read',
@@ -92,6 +98,7 @@ export const LAYERS = {
   'gateway/follow': GATEWAY_RECORDS,
   'gateway/api': GATEWAY_RECORDS,
   'gateway/feeds': GATEWAY_SHARED,
+  'gateway/gate.ts': [...GATEWAY_RECORDS, 'gateway/follow'],
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
   gateway: [...BASE, 'access', 'limits', 'listener', 'observability'],

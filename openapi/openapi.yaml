@@ -5282,7 +5282,6 @@ paths:
         - schema:
             type: string
             description: Apply the request only if the topic still has this ETag.
-            example: '"12"'
           required: false
           description: Apply the request only if the topic still has this ETag.
           name: if-match
@@ -5425,7 +5424,6 @@ paths:
         - schema:
             type: string
             description: Apply the request only if the topic still has this ETag.
-            example: '"12"'
           required: false
           description: Apply the request only if the topic still has this ETag.
           name: if-match
@@ -12582,9 +12580,9 @@ paths:
             ETag:
               schema:
                 type: string
-                description: Identifies this version of the issuer, for If-Match.
+                description: Identifies this revision of the issuer, for If-Match.
               required: true
-              description: Identifies this version of the issuer, for If-Match.
+              description: Identifies this revision of the issuer, for If-Match.
           content:
             application/json:
               schema:
@@ -12607,9 +12605,9 @@ paths:
             ETag:
               schema:
                 type: string
-                description: Identifies this version of the issuer, for If-Match.
+                description: Identifies this revision of the issuer, for If-Match.
               required: true
-              description: Identifies this version of the issuer, for If-Match.
+              description: Identifies this revision of the issuer, for If-Match.
           content:
             application/json:
               schema:
@@ -12721,9 +12719,9 @@ paths:
             ETag:
               schema:
                 type: string
-                description: Identifies this version of the issuer, for If-Match.
+                description: Identifies this revision of the issuer, for If-Match.
               required: true
-              description: Identifies this version of the issuer, for If-Match.
+              description: Identifies this revision of the issuer, for If-Match.
           content:
             application/json:
               schema:

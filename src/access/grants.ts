@@ -8,6 +8,10 @@ export const CLUSTER_RIGHTS = ['observe', 'operate', 'admin'] as const
 export type NamedRight = (typeof NAMED_RIGHTS)[number]
 export type Right = NamedRight | (typeof CLUSTER_RIGHTS)[number]
 
+export function isNamedRight(right: Right): right is NamedRight {
+  return (NAMED_RIGHTS as readonly Right[]).includes(right)
+}
+
 /**
  * A right as text: `admin`, `read:orders` or `read:orders-*`. Commands, JSON, `scope` claims and errors all use this
  * form. Grants only allow, so their order has no meaning, and one more grant never takes anything away.

@@ -67,6 +67,11 @@ export const UNKNOWN_CALLER: Principal = {
   limits: {},
 }
 
+/** Whether the caller has neither credentials nor grants. Anyone can be such a caller, so it must be cheap to serve. */
+export function isStranger({ id, grants }: Principal): boolean {
+  return id === ANONYMOUS && grants.length === 0
+}
+
 /** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */
 export interface Author {
   readonly principal: string

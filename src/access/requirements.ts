@@ -1,5 +1,5 @@
 import { SynodError } from '../errors.ts'
-import { may, NAMED_RIGHTS, type Grant, type Right } from './grants.ts'
+import { isNamedRight, may, type Grant, type Right } from './grants.ts'
 import { ANONYMOUS, type Principal } from './principal.ts'
 
 /**
@@ -94,12 +94,13 @@ function rulesHint({ issuer, grants }: Principal): string | undefined {
   return `No rule of the issuer gives you ${what}. An administrator can compare your claims with: synod issuer show ${issuer.name}`
 }
 
-function nameFor(right: Right, { topic, group }: Target): string | undefined {
+/** The name in the target that a named right applies to. */
+export function nameFor(right: Right, { topic, group }: Target): string | undefined {
   return right === 'join' ? group : topic
 }
 
 function grantOf(right: Right, target: Target): Grant {
-  if (!(NAMED_RIGHTS as readonly Right[]).includes(right)) return right
+  if (!isNamedRight(right)) return right
   // The name comes from the request, and the grant goes into a header.
   return `${right}:${(nameFor(right, target) ?? '').slice(0, 249).replaceAll(/[^\w.-]/g, '?')}`
 }

@@ -8,21 +8,20 @@ import { withAudit } from './api/audited-endpoint.ts'
 import type { BodyKind, Route } from './api/endpoint.ts'
 import { RouteTable } from './api/route-table.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
-import { toProblem } from './problem.ts'
+import type { Arrival, Gate } from './gate.ts'
+import type { Problem } from './problem.ts'
 import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/admission.ts'
-import { admit, admitAgain, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
+import { admitAgain, rejectCredentialsInUrl } from './server/caller.ts'
 import { sentToEventSource } from './server/event-stream.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
-import { withResourceMetadata } from './server/protected-resource.ts'
-import { auditError, auditSecretUse, isChange } from './server/request-audit.ts'
+import { isChange } from './server/request-audit.ts'
 import { limitRequest } from './server/request-limits.ts'
-import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
+import { checkEncoding, parseQuery, type Body, type BodyReader } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
-import { StrangerPace } from './stranger-pace.ts'
 
 export const REQUEST_HEADERS_MAX = 64
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
@@ -31,27 +30,26 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
-/** The context while the dispatcher fills it in. `operationId` names the request in the audit log. */
-type UnroutedContext = { -readonly [Name in keyof RequestContext]: RequestContext[Name] } & {
-  operationId: string
-}
+/** The context while the dispatcher fills it in. */
+type UnroutedContext = Writable<RequestContext & Arrival>
+type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 
 /** Routes each request to its endpoint, and turns errors into problem documents. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
   readonly #origins: OriginGuard
-  readonly #strangers: StrangerPace
+  readonly #gate: Gate
   readonly #table = new RouteTable(ENDPOINTS.map(withAudit))
   /** Shared with WebSocket sessions, which also produce. */
   readonly produceParts: ProduceParts
   #requestCount = 0
 
-  constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard) {
+  constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard, gate: Gate) {
     this.#origins = origins
     this.#gateway = gateway
     this.#bodies = bodies
-    this.#strangers = new StrangerPace(gateway.options.connectionsMax)
+    this.#gate = gate
     const admission = new Admission(gateway.options.storingBytesMax)
     this.produceParts = {
       creator: new TopicCreator(),
@@ -94,17 +92,14 @@ export class Dispatcher {
       operationId: '',
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
-    this.#handle(request, response, { context, awaitsContinue }).catch(async (error: unknown) => {
-      try {
-        await this.#strangers.enter(context.principal)
-        auditError(context, context.operationId, error)
-        this.#fail(request, response, context, error)
-      } catch (failure) {
-        // Errors quote what strangers send, so a bug in reporting one must not end the process.
-        options.log.error({ error: failure, requestId }, 'An error could not be reported')
-        response.destroy()
-      }
-    })
+    this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) =>
+      this.#gate.reject(request, context, {
+        error,
+        isIdempotent: (request.headers['idempotency-key'] ?? request.headers['producer-id']) !== undefined,
+        send: (problem) => this.#fail(request, response, context, problem),
+        abort: () => response.destroy(),
+      }),
+    )
   }
 
   async #handle(
@@ -125,6 +120,8 @@ export class Dispatcher {
     if (method === 'OPTIONS') {
       const methods = this.#table.methods(context.path)
       if (methods.length > 0) {
+        // A preflight has no credentials, so every caller is a stranger.
+        await this.#gate.pace()
         setCommonHeaders(response, context)
         return sendOptions(request, response, methods)
       }
@@ -136,23 +133,19 @@ export class Dispatcher {
     const isProduce = endpoint.body === 'record' || endpoint.body === 'batch'
     if (!isProduce) setCommonHeaders(response, context)
     // Nothing is parsed or looked up before this check, so a rejected caller learns nothing.
-    const admitted = admit(context.ports, request, endpoint.route.access, {
-      topic: params[0],
-      group: params[1],
+    const waiting = this.#gate.admit(request, context, {
+      rule: endpoint.route.access,
+      target: { topic: params[0], group: params[1] },
+      limit: (meter) => limitRequest(meter, endpoint, response),
+      audit: !isProduce && isChange(endpoint.route) ? 'change' : 'secret-use',
     })
-    context.principal = admitted instanceof Promise ? await admitted : admitted
+    if (waiting !== undefined) await waiting
     const { meter } = context
-    meter.principal = context.principal
-    limitRequest(meter, endpoint, response)
-    if (!isProduce && isChange(endpoint.route)) context.changes = new Map()
-    else auditSecretUse(context, context.operationId)
     const query = parseQuery(context.search, queryNames)
     context.params = params
     context.rule = endpoint.route.access
     const parts = this.produceParts
     if (endpoint.route.request?.body !== undefined) checkEncoding(request)
-    const turn = this.#strangers.enter(context.principal)
-    if (turn !== undefined) await turn
     if (endpoint.body === undefined)
       return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
 
@@ -188,25 +181,20 @@ export class Dispatcher {
     return this.#bodies.read(request, response, { bytesMax, code, awaitsContinue })
   }
 
-  /** Sends the error as a problem, unless the client has disconnected or the response has started. */
-  #fail(request: IncomingMessage, response: ServerResponse, context: UnroutedContext, error: unknown): void {
-    if (error instanceof ClientGone || response.destroyed) return
-    if (!(error instanceof SynodError))
-      this.#gateway.options.log.error(
-        { error, requestId: context.requestId, path: context.path },
-        'A request failed',
-      )
+  /** Sends the problem, unless the client has disconnected or the response has started. */
+  #fail(
+    request: IncomingMessage,
+    response: ServerResponse,
+    context: UnroutedContext,
+    problem: Problem,
+  ): void {
+    if (response.destroyed) return
     if (response.headersSent) return void response.destroy()
     setCommonHeaders(response, context)
-    const isIdempotent =
-      request.headers['idempotency-key'] !== undefined || request.headers['producer-id'] !== undefined
-    const problem = toProblem(error, context.requestId, context.path, isIdempotent)
-    if (context.operationId?.startsWith('follow') === true && sentToEventSource(request, response, problem))
-      return
+    if (context.operationId.startsWith('follow') && sentToEventSource(request, response, problem)) return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
-    const explained = withResourceMetadata(withCredentialsHint(problem, request), context.ports, context.host)
-    sendProblem(request, response, explained, this.#gateway.options)
+    sendProblem(request, response, problem, this.#gateway.options)
   }
 }
 

@@ -13,6 +13,7 @@ import { UsageTable } from '../limits/usage.ts'
 import { SYSTEM_CLOCK } from '../time/clock.ts'
 import { invariant } from '../types/invariant.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { Gate } from './gate.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
 import { isGroupPath } from './problem.ts'
@@ -86,25 +87,29 @@ export class Gateway {
     }
     const context: GatewayContext = { ports, options, closing, responses, ingests, ...callers }
     const origins = new OriginGuard(context)
-    this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
+    const gate = new Gate(options.connectionsMax)
+    this.#dispatcher = new Dispatcher(context, this.#bodies, origins, gate)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
     const broker = String(ports.cluster.broker)
     const produce = this.#dispatcher.produceParts
     const sessions = { gateway: context, produce, budget: this.#budget, unfinished: this.#unfinished }
-    this.#subscribe = new UpgradeHandler({ sessions, origins, newRequestId })
+    this.#subscribe = new UpgradeHandler({ sessions, origins, gate, newRequestId })
     this.#server = this.#createServer({
       connections: this.#connections,
       bodies: this.#bodies,
       broker,
       options,
       newRequestId,
+      pace: () => gate.pace(),
     })
     this.#listener = new Listener({
       http: this.#server,
       tls: options.tls,
       connectionsMax: options.connectionsMax,
       refusePlaintext: (request, response) =>
-        refusePlaintext(request, response, { requestId: newRequestId(), broker }),
+        void Promise.resolve(gate.pace()).then(() =>
+          refusePlaintext(request, response, { requestId: newRequestId(), broker }),
+        ),
       onDrop: () => this.#warnDropped(),
       onError: (error) => options.log.error({ error }, 'The public listener failed'),
     })
@@ -119,7 +124,7 @@ export class Gateway {
 
   /** Open WebSocket subscriptions. */
   get subscriberCount(): number {
-    return this.#subscribe.count
+    return this.#subscribe.subscribers.count
   }
 
   /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
@@ -154,10 +159,7 @@ export class Gateway {
       else if (isWebSocketUpgrade(request)) {
         // HTTP errors must no longer be written to this socket.
         this.#connections.markBroken(socket)
-        this.#subscribe.upgrade(request, socket, head).catch((error: unknown) => {
-          options.log.error({ error }, 'An error could not be reported')
-          socket.destroy()
-        })
+        void this.#subscribe.upgrade(request, socket, head)
       } else withdrawUpgrade(server, request, socket, head)
     })
     return server
@@ -204,7 +206,7 @@ export class Gateway {
     const closed = this.#listener.close()
     const idleCheck = setInterval(() => this.#server.closeIdleConnections(), IDLE_CHECK_MS)
     const cutOff = setTimeout(() => this.#server.closeAllConnections(), drainMs)
-    await Promise.all([closed, this.#subscribe.closeAll()])
+    await Promise.all([closed, this.#subscribe.subscribers.closeAll()])
     clearInterval(idleCheck)
     clearTimeout(cutOff)
     clearInterval(this.#sweep)

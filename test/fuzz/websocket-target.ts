@@ -140,7 +140,7 @@ export const webSocketTarget: FuzzTarget = {
       }),
       { numRuns: cases, seed },
     )
-    await eventually(() => assert.equal(server.upgrade.count, 1, 'Only the quiet subscriber is left.'))
+    await eventually(() => assert.equal(server.subscribers.count, 1, 'Only the quiet subscriber is left.'))
     await eventually(() => assert.equal(quiet.frames.length, putCount))
     assert.deepEqual(
       quiet.records().map(({ offset }) => offset),

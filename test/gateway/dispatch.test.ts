@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib'
 import { SynodError } from '../../src/errors.ts'
 import { answerTo, openGateway, openWithTopic, problem } from './support/open-gateway.ts'
 import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
+import { honoEndpoint } from '../../src/gateway/api/hono-endpoint.ts'
 import { RouteTable } from '../../src/gateway/api/route-table.ts'
 import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
 import { produceRecord } from '../../src/gateway/produce/produce.ts'
@@ -180,5 +181,10 @@ test('an incomplete endpoint does not compile, and a duplicate route is rejected
   const withoutHandler: Endpoint = { route }
   // @ts-expect-error The handler needs a body, but `body` is not set.
   const withoutBody: Endpoint = { route, handle: produceRecord }
-  assert.throws(() => new RouteTable([withoutHandler, withoutBody]), /same method and path/)
+  const { access: _, ...undeclared } = route
+  // @ts-expect-error The route does not say who may call it.
+  const withoutAccess: Endpoint = { route: undeclared, handle: () => Promise.resolve() }
+  // @ts-expect-error The same holds for an endpoint that Hono serves.
+  honoEndpoint({ route: undeclared, handle: () => new Response() as never })
+  assert.throws(() => new RouteTable([withoutHandler, withoutBody, withoutAccess]), /same method and path/)
 })

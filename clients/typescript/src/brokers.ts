@@ -129,7 +129,7 @@ export class Brokers {
     const init = {
       method,
       headers: credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
-      // A redirect could lead to plain HTTP, or to a host that is no broker.
+      // A redirect could lead to plain HTTP, or to a host that is not a broker.
       redirect: credential === undefined ? 'follow' : 'manual',
       signal,
       ...this.#access.trust,

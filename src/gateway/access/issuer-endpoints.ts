@@ -5,8 +5,9 @@ import type { Access, Propagated } from '../../access/port.ts'
 import { authorOf } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems, responseHeaders, UNREACHABLE } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { timeText } from '../records/timestamp.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/protected-resource.ts'
 import {
@@ -21,12 +22,7 @@ import { brokersBehind } from './schemas.ts'
 
 const params = z.object({ issuer: issuerName })
 const changedIssuerSchema = z.object({ ...issuerShape, brokersBehind }).openapi('ChangedIssuer')
-const etagHeaders = responseHeaders.extend({
-  ETag: z.string().describe('Identifies this version of the issuer, for If-Match.'),
-})
-const ifMatch = z.object({
-  'if-match': z.string().optional().describe('Apply the request only if the issuer still has this ETag.'),
-})
+const { etagHeaders, ifMatch } = conditionalHeaders('issuer')
 const resourceSchema = z
   .object({
     resource: z.string().describe('The URL of this broker.'),
@@ -70,7 +66,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
       const spec = specOf(c.req.valid('json'))
-      const ifVersion = requiredVersion(c.req.header('if-match'))
+      // A malformed ETag fails only after the body is checked, so that the audit log never copies a private key.
+      const ifVersion = requiredTag(c.req.header('if-match'))
       const stored = await c.env.ports.access.putIssuer(name, spec, ifVersion, authorOf(c.env.principal))
       c.header('ETag', `"${stored.value.version}"`)
       return c.json(changedIssuerJson(stored), stored.isNew ? 201 : 200)
@@ -135,7 +132,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
-      const ifVersion = requiredVersion(c.req.header('if-match'))
+      const ifVersion = requiredTag(c.req.header('if-match'))
       const deleted = await c.env.ports.access.deleteIssuer(name, ifVersion, authorOf(c.env.principal))
       return c.json(changedIssuerJson(deleted), 200)
     },
@@ -181,9 +178,4 @@ function issuerWithStatus(issuer: Issuer, access: Access) {
 
 function changedIssuerJson({ value, brokersBehind }: Propagated<Issuer>) {
   return { ...issuerJson(value), brokersBehind: brokersBehind.map(String) }
-}
-
-/** A malformed ETag matches no version. It fails only after the body is checked, so the audit log never copies a private key. */
-function requiredVersion(header = '*'): string | undefined {
-  return header === '*' ? undefined : (/^"([\w-]{1,64})"$/.exec(header)?.[1] ?? '')
 }

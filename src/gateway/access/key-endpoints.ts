@@ -5,9 +5,10 @@ import type { Propagated } from '../../access/port.ts'
 import { ANONYMOUS, authorOf } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
-import { INVALID_BODY, json, jsonResponse, problems, responseHeaders, UNREACHABLE } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { listSchema, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from './schemas.ts'
@@ -60,12 +61,7 @@ const keyChangeSchema = z
   })
   .openapi('KeyChange')
 
-const etagHeaders = responseHeaders.extend({
-  ETag: z.string().describe('Identifies this revision of the key, for If-Match.'),
-})
-const ifMatch = z.object({
-  'if-match': z.string().optional().describe('Apply the request only if the key still has this ETag.'),
-})
+const { etagHeaders, ifMatch } = conditionalHeaders('key')
 const CHANGE_CODES = ['invalid-config', 'upgrade-unfinished', ...UNREACHABLE] as const
 const KEY_SPEC = { name: 'shop', grants: ['produce:orders', 'read:stock-*'] }
 const KEY_CHANGE = { grants: ['produce:orders'] }
@@ -180,7 +176,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       const { key: id } = c.req.valid('param')
       const { expiresAt, ...change } = c.req.valid('json')
       const expiresAtMs = typeof expiresAt === 'string' ? expiryOf(expiresAt) : expiresAt
-      const ifRevision = requiredRevision(id, c.req.header('if-match'))
+      const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const by = authorOf(c.env.principal)
       const altered = await c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by)
       c.header('ETag', etagOf(altered.value))
@@ -205,7 +201,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
-      const ifRevision = requiredRevision(id, c.req.header('if-match'))
+      const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
       const revoked = await c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal))
       c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
       return c.json(changedKeyJson(revoked), 200)
@@ -233,16 +229,4 @@ function expiryOf(text: string): number {
       hint: 'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
     },
   )
-}
-
-function etagOf({ id, revision }: Key): string {
-  return `"${id}-${revision}"`
-}
-
-/** Errors: 'etag-mismatch'. */
-function requiredRevision(id: string, header = '*'): number | undefined {
-  if (header === '*') return undefined
-  const [, named, revision] = /^"(\w+)-(\d{1,15})"$/.exec(header) ?? []
-  if (named === id) return Number(revision)
-  throw new SynodError('etag-mismatch', `If-Match ${header.slice(0, 80)} is not an ETag of this key.`)
 }

@@ -9,11 +9,6 @@ import type { PartitionState } from '../ports.ts'
 
 /** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
 
-/** Includes the id, because revisions start again when a topic is deleted and created again. */
-export function etagOf(topic: Topic): string {
-  return `"${topic.id}-${topic.revision}"`
-}
-
 export function topicJson(topic: Topic, partitions: readonly PartitionState[]): z.infer<typeof topicSchema> {
   return {
     name: topic.name,

@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
 
 import { authorOf } from '../../access/principal.ts'
-import { SynodError } from '../../errors.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
 import {
@@ -18,18 +18,10 @@ import {
 import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { etagOf, topicJson } from './to-json.ts'
+import { topicJson } from './to-json.ts'
 import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
 
-const etagHeaders = responseHeaders.extend({
-  ETag: z.string().describe('Identifies this revision of the topic, for If-Match.'),
-})
-const ifMatch = z.object({
-  'if-match': z
-    .string()
-    .optional()
-    .openapi({ description: 'Apply the request only if the topic still has this ETag.', example: '"12"' }),
-})
+const { etagHeaders, ifMatch } = conditionalHeaders('topic')
 const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
 const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
 
@@ -131,7 +123,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')
       const { topic: name } = c.req.valid('param')
-      const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
+      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
       const change = { partitions, config: configChange(config) }
       const topic = await c.env.ports.topics.alter(name, change, ifRevision, authorOf(c.env.principal))
       c.header('ETag', etagOf(topic))
@@ -155,7 +147,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
-      const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
+      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
       await c.env.ports.topics.delete(name, ifRevision, authorOf(c.env.principal))
       return c.body(null, 204)
     },
@@ -167,11 +159,7 @@ async function describe({ ports }: RequestContext, topic: Topic) {
 }
 
 /** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
-async function requiredRevision(context: RequestContext, name: string, header?: string) {
-  const ifMatch = header?.trim() ?? '*'
-  const topic = await findTopic(context, name, { linearizable: ifMatch !== '*' })
-  if (ifMatch === '*') return undefined
-  const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
-  if (id === topic.id) return Number(revision)
-  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`)
+async function revisionToChange(context: RequestContext, name: string, header?: string) {
+  const topic = await findTopic(context, name, { linearizable: requiredTag(header) !== undefined })
+  return requiredRevision('topic', topic.id, header)
 }

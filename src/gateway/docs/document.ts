@@ -1,8 +1,8 @@
 import { OpenAPIHono, type RouteConfig } from '@hono/zod-openapi'
 import { stringify } from 'yaml'
 
-import { NAMED_RIGHTS, type Right } from '../../access/grants.ts'
-import { REQUIREMENTS } from '../../access/requirements.ts'
+import { isNamedRight, type Right } from '../../access/grants.ts'
+import { nameFor, REQUIREMENTS } from '../../access/requirements.ts'
 import { VERSION } from '../../version.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { ACCESS_CODES, withProblems } from '../api/responses.ts'
@@ -67,10 +67,9 @@ function withAccess({ access, ...route }: Route): RouteConfig {
 }
 
 function grantsText(alternatives: readonly (readonly Right[])[]): string {
-  const grantOf = (right: Right) => {
-    const isNamed = (NAMED_RIGHTS as readonly Right[]).includes(right)
-    return isNamed ? `\`${right}:{${right === 'join' ? 'group' : 'topic'}}\`` : `\`${right}\``
-  }
+  const placeholders = { topic: '{topic}', group: '{group}' }
+  const grantOf = (right: Right) =>
+    isNamedRight(right) ? `\`${right}:${nameFor(right, placeholders)}\`` : `\`${right}\``
   return alternatives.map((rights) => rights.map(grantOf).join(' and ')).join(', or ')
 }
 

@@ -55,7 +55,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'upgrade-unfinished': 'The request needs a higher feature level than the cluster uses.',
   'offset-mismatch':
     'The next offset differs from `Expected-Offset`, usually because other records were appended first.',
-  'etag-mismatch': 'The ETag in `If-Match` is not the current ETag of the topic or group.',
+  'etag-mismatch': 'The ETag in `If-Match` is not the current ETag of the topic, group, key or issuer.',
   'offset-out-of-range':
     'No record has this offset yet. The leader confirmed this, so replica lag is not the cause. If you have ' +
     'read further before, the topic was created again or restored.',

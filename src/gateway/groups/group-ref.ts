@@ -1,11 +1,10 @@
-import { z } from '@hono/zod-openapi'
-
 import { SynodError } from '../../errors.ts'
 import type { GroupRef } from '../../types/consumer-groups.ts'
 import type { GroupInfo } from '../../types/group-status.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { groupNameSchema } from '../api/group-schemas.ts'
 import { topicParams } from '../api/parameters.ts'
-import { responseHeaders, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
+import { TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { checkGroupName } from '../records/group-fields.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -36,14 +35,7 @@ export const CREATE_CODES = [
   'upgrade-unfinished',
 ] as const
 
-export const etagHeaders = responseHeaders.extend({
-  ETag: z
-    .string()
-    .describe('Identifies this revision of the group, for If-Match. Consuming does not change it.'),
-})
-export const ifMatch = z.object({
-  'if-match': z.string().optional().describe('Apply the request only if the group still has this ETag.'),
-})
+export const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming does not change it.')
 
 /** The group in the request's path, which may not exist. Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function groupRef(context: RequestContext): Promise<GroupRef> {
@@ -52,9 +44,13 @@ export async function groupRef(context: RequestContext): Promise<GroupRef> {
   return { topic: await findTopic(context, topicName), name }
 }
 
-/** Includes both ids, because revisions start again in a new group of the same name. */
-export function etagOf({ topic }: GroupRef, { id, revision }: Pick<GroupInfo, 'id' | 'revision'>): string {
-  return `"${topic.id}-${id}-${revision}"`
+export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision'>): string {
+  return etagOf({ id: fullId(ref, group), revision: group.revision })
+}
+
+/** A group's id is unique only within its topic. */
+function fullId({ topic }: GroupRef, { id }: Pick<GroupInfo, 'id'>): string {
+  return `${topic.id}-${id}`
 }
 
 /**
@@ -63,17 +59,14 @@ export function etagOf({ topic }: GroupRef, { id, revision }: Pick<GroupInfo, 'i
  */
 export async function groupToChange(
   context: RequestContext,
-  ifMatchHeader = '*',
+  ifMatchHeader: string | undefined,
 ): Promise<{ ref: GroupRef; group: GroupInfo; ifRevision: number | undefined }> {
   const ref = await groupRef(context)
   const group = await context.ports.groups.find(ref)
   if (group === undefined)
     throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
-  const isConditional = ifMatchHeader !== '*'
-  if (isConditional && ifMatchHeader !== etagOf(ref, group))
-    throw new SynodError(
-      'etag-mismatch',
-      `If-Match ${ifMatchHeader.slice(0, 80)} is not the current ETag of group '${ref.name}'.`,
-    )
-  return { ref: { ...ref, id: group.id }, group, ifRevision: isConditional ? group.revision : undefined }
+  const ifRevision = requiredRevision('group', fullId(ref, group), ifMatchHeader)
+  if (ifRevision !== undefined && ifRevision !== group.revision)
+    throw new SynodError('etag-mismatch', `The group '${ref.name}' has changed.`)
+  return { ref: { ...ref, id: group.id }, group, ifRevision }
 }

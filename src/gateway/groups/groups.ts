@@ -26,7 +26,7 @@ import type { RequestContext } from '../server/context.ts'
 import {
   CREATE_CODES,
   etagHeaders,
-  etagOf,
+  groupEtag,
   GROUP_CODES,
   GROUP_PATH,
   groupParams,
@@ -113,7 +113,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
       const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
-      c.header('ETag', etagOf(ref, group))
+      c.header('ETag', groupEtag(ref, group))
       const body = groupInfoJson(ref.topic, group)
       return created ? c.json(body, 201) : c.json(body, 200)
     },
@@ -137,7 +137,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const ref = await groupRef(c.env)
       const status = await c.env.ports.groups.describe(ref)
-      c.header('ETag', etagOf(ref, status))
+      c.header('ETag', groupEtag(ref, status))
       return c.json(groupStatusJson(status), 200)
     },
   }),
@@ -169,7 +169,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
       const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
-      c.header('ETag', etagOf(ref, group))
+      c.header('ETag', groupEtag(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)
     },
   }),

@@ -10,7 +10,7 @@ import type { Log } from '../ports.ts'
 import { namedPartition } from '../records/topic-lookup.ts'
 import {
   etagHeaders,
-  etagOf,
+  groupEtag,
   GROUP_CODES,
   GROUP_PATH,
   groupParams,
@@ -88,7 +88,7 @@ export const SEEK_ENDPOINT = honoEndpoint({
       const before = group.positions[partition]?.nextOffset ?? 0
       return { partition, before, after, records: after - before }
     })
-    c.header('ETag', etagOf(ref, altered.group))
+    c.header('ETag', groupEtag(ref, altered.group))
     return c.json({ positions, withinMs: altered.withinMs }, 200)
   },
 })

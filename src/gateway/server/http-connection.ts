@@ -154,6 +154,8 @@ export interface ConnectionErrorParts {
   readonly broker: string
   readonly options: GatewayOptions
   readonly newRequestId: () => string
+  /** Returns a promise if a response to a stranger has to wait. */
+  readonly pace: () => Promise<void> | undefined
 }
 
 type ConnectionError = Error & { readonly code?: string }
@@ -179,9 +181,12 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   if (!parts.connections.markBroken(socket)) return
   const pending = parts.connections.pendingOn(socket)
   const lastValid = pending.findLast((response) => response.req.complete)
-  if (lastValid === undefined || pending.some((response) => response.headersSent))
-    reject(error, socket, parts)
-  else lastValid.once('close', () => reject(error, socket, parts))
+  const respond = (): void => reject(error, socket, parts)
+  if (pending.some((response) => response.headersSent)) return respond()
+  if (lastValid !== undefined) return void lastValid.once('close', respond)
+  const turn = parts.pace()
+  if (turn === undefined) respond()
+  else void turn.then(respond)
 }
 
 function reject(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {

@@ -1,8 +1,8 @@
 import type { Meter } from '../../limits/meter.ts'
-import type { Problem } from '../problem.ts'
 import { checkRule, type Need } from '../server/caller.ts'
+import { describeError, reportSafely, type ErrorSource } from '../server/error-report.ts'
 import type { LongRequests } from '../server/long-requests.ts'
-import { closeCodeOf } from './close-code.ts'
+import { closeCodeOf, isUnconfirmed } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { textFrame } from './frame.ts'
 
@@ -17,7 +17,7 @@ export interface SimpleFeed {
 
 export interface SimpleSessionOptions {
   readonly openFeed: (connection: WebSocketConnection, onFailed: (error: unknown) => void) => SimpleFeed
-  readonly describe: (error: unknown) => Problem
+  readonly source: ErrorSource
   readonly longRequests: LongRequests
   readonly meter: Meter
   readonly need: Need
@@ -97,8 +97,15 @@ export class SimpleSession implements ServedSocket {
   /** Sends a final frame {"problem": …} and closes the socket. */
   #fail(error: unknown): void {
     if (!this.#connection.isOpen) return
-    const problem = this.#options.describe(error)
-    this.#connection.write([textFrame(JSON.stringify({ problem }))])
-    this.close(closeCodeOf(error), problem.code)
+    const { source } = this.#options
+    reportSafely(
+      source,
+      () => this.terminate(),
+      () => {
+        const problem = describeError(source, error, isUnconfirmed(error))
+        this.#connection.write([textFrame(JSON.stringify({ problem }))])
+        this.close(closeCodeOf(error), problem.code)
+      },
+    )
   }
 }

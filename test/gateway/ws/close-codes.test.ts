@@ -84,7 +84,7 @@ test('one readable partition keeps the subscription open', async (t) => {
   losePartitions(server, [0])
   log.put(topic, 0, [{ value: 'last' }])
   await eventually(() => assert.equal(received.frames.length, 1))
-  assert.equal(await advanceUntil(timers, () => server.upgrade.count === 0, 90), Number.POSITIVE_INFINITY)
+  assert.equal(await advanceUntil(timers, () => server.subscribers.count === 0, 90), Number.POSITIVE_INFINITY)
   losePartitions(server, [])
   log.put(topic, 0, [{ value: 'on' }])
   await eventually(async () => {

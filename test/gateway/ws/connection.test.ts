@@ -44,7 +44,7 @@ test('pings every 20 s and keeps a client that responds', async (t) => {
     }
   }
   assert.ok(pingCount >= 8 && pingCount <= 9, `${pingCount} pings in three minutes`)
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
 })
 
 test('ends a client from which nothing came for 40 s, pings or not', async (t) => {
@@ -54,10 +54,10 @@ test('ends a client from which nothing came for 40 s, pings or not', async (t) =
   socket.resume()
   const closed = once(socket, 'close')
   await timers.advance(35_000)
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
   await timers.advance(10_000)
   await closed
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
   assert.equal(timers.pendingCount, 0)
 })
 
@@ -69,9 +69,9 @@ test('a pause of the broker does not count against its clients', async (t) => {
   await timers.advance(30_000)
   timers.standStill(60_000)
   await timers.advance(35_000)
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
   await timers.advance(10_000)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
 })
 
 test('stops reading the log for a stalled subscriber, without affecting others', async (t) => {
@@ -88,7 +88,7 @@ test('stops reading the log for a stalled subscriber, without affecting others',
   // The one that does not read has pulled what its socket and the kernel took, and 1 MiB: far less than the log's 25 MiB.
   const reads = log.reads.filter(({ fromOffset }) => fromOffset === 300)
   assert.equal(reads.length, 1)
-  assert.equal(server.upgrade.count, 2)
+  assert.equal(server.subscribers.count, 2)
 })
 
 test('never drops a slow reader as long as bytes move, and loses nothing for it', async (t) => {
@@ -109,7 +109,7 @@ test('never drops a slow reader as long as bytes move, and loses nothing for it'
       }
       assert.ok(stepBytes > STEP_BYTES)
     })
-    assert.equal(server.upgrade.count, 1, `${(step + 1) * 15} s`)
+    assert.equal(server.subscribers.count, 1, `${(step + 1) * 15} s`)
   }
   socket.on('data', (part: Buffer) => parts.push(part))
   socket.resume()
@@ -131,9 +131,9 @@ test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t
   await eventually(() => assert.ok(socket.readableLength > 0))
   await turns(20)
   await timers.advance(100_000)
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
   await timers.advance(40_000)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
 })
 
 test('closes a subscriber whose backlog does not move for two minutes', async (t) => {
@@ -143,7 +143,7 @@ test('closes a subscriber whose backlog does not move for two minutes', async (t
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   let livedMs = 0
-  for (; server.upgrade.count === 1 && livedMs < 200_000; livedMs += 5_000) {
+  for (; server.subscribers.count === 1 && livedMs < 200_000; livedMs += 5_000) {
     await timers.advance(5_000)
     await turns(20)
   }
@@ -162,7 +162,7 @@ test('a client that pings without reading does not grow the buffer', async (t) =
     socket.write(Buffer.concat(Array.from({ length: 1_000 }, () => masked)))
     await timers.advance(1_000)
   }
-  assert.equal(server.upgrade.count, 1, 'it lives: bytes come in')
+  assert.equal(server.subscribers.count, 1, 'it lives: bytes come in')
   const pong = `\u008ad${'p'.repeat(100)}`
   let tail = ''
   let hasPong = false

@@ -32,7 +32,7 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     assert.deepEqual(quick.offsets('a'), upTo(10_000))
     assert.ok(waitedMax > MIB, `${waitedMax} bytes waited: it was slow`)
     assert.ok(waitedMax < 2 * MIB, `${waitedMax} bytes waited`)
-    assert.equal(server.upgrade.count, 2)
+    assert.equal(server.subscribers.count, 2)
     slow.socket.resume()
     await within(20_000, () => assert.equal(slow.offsets('a').length, 10_000))
     assert.deepEqual(slow.offsets('a'), upTo(10_000))
@@ -68,7 +68,7 @@ test('rule 5: a session that answers pings stays open and receives heartbeats', 
   }
   await eventually(() => assert.ok(pingCount >= 5 && pingCount <= 6, `${pingCount} pings in two minutes`))
   await eventually(() => assert.equal(client.of('heartbeat').length, 8))
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
 })
 
 test('rules 5 and 7: a session that is silent for 40 s is closed with 4101', async (t) => {
@@ -86,7 +86,7 @@ test('rules 5 and 7: a session that is silent for 40 s is closed with 4101', asy
   await timers.advance(5_000)
   await eventually(() => assert.equal(mute.socket.readyState, mute.socket.CLOSING))
   await timers.advance(5_000)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
   assert.equal(await mute.closed, 4101)
   assert.equal(timers.pendingCount, 0)
 })
@@ -120,7 +120,7 @@ test('rule 7: a client that closes with 1000 is answered with it, and its subscr
   await eventually(() => assert.equal(log.waitingCount, 1))
   client.socket.close(1000)
   assert.equal(await client.closed, 1000)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
   await eventually(() => assert.equal(log.waitingCount, 0))
 })
 

@@ -152,7 +152,7 @@ test('a produce of a closed session releases its budget and sends no response', 
   client.send({ type: 'produce', id: 'p', topic: 't', records: [{ text: 'x' }] })
   await eventually(() => assert.ok(server.budget.takenBytes > 0))
   client.socket.terminate()
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
   release()
   await eventually(() => assert.equal(server.budget.takenBytes, 0))
   assert.equal(log.partition(topic, 0).highWatermark, 1)

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
+import { Gate } from '../../../src/gateway/gate.ts'
 import { OriginGuard } from '../../../src/gateway/server/cors.ts'
 import { type SubscribeDependencies, UpgradeHandler } from '../../../src/gateway/ws/subscribe.ts'
 import { Admission } from '../../../src/gateway/server/admission.ts'
@@ -55,6 +56,7 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
       unfinished,
     },
     origins: new OriginGuard(gateway),
+    gate: new Gate(1_000),
     newRequestId: () => `request-${++requestCount}`,
     ...more,
   })
@@ -69,7 +71,7 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   t.after(async () => {
-    const closing = upgrade.closeAll()
+    const closing = upgrade.subscribers.closeAll()
     // Clients that never answer a close frame would be waited for.
     for (const socket of sockets) socket.destroy()
     server.close()
@@ -79,7 +81,7 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
     ports,
     budget,
     unfinished,
-    upgrade,
+    subscribers: upgrade.subscribers,
     port,
     errors,
     /** The largest number of bytes buffered for one client. */

@@ -157,7 +157,7 @@ test('rejects at the handshake, as the problem that HTTP would give', async (t) 
     assert.equal(answer.problem['instance'], path.split('?')[0])
     assert.ok(typeof answer.problem['hint'] === 'string' && answer.problem['hint'].length > 0)
   }
-  assert.equal(server.upgrade.count, 0)
+  assert.equal(server.subscribers.count, 0)
   assert.deepEqual(server.errors, [])
 })
 
@@ -187,13 +187,13 @@ test('takes no more subscribers than its bound, and takes one again when one has
   const { server } = await startWithTopic(t, { subscribersMax: 2 })
   const first = await server.subscribe('t/subscribe')
   await server.subscribe('t/subscribe')
-  assert.equal(server.upgrade.count, 2)
+  assert.equal(server.subscribers.count, 2)
   const answer = await refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe`)
   assert.equal(answer.status, 503)
   assert.equal(answer.problem['code'], 'overloaded')
   assert.equal(answer.headers['retry-after'], '1')
   first.socket.close()
-  await eventually(() => assert.equal(server.upgrade.count, 1))
+  await eventually(() => assert.equal(server.subscribers.count, 1))
   await server.subscribe('t/subscribe')
 })
 
@@ -207,7 +207,7 @@ test('gives up a handshake that the log keeps waiting', async (t) => {
   await timers.advance(5_000)
   assert.equal((await answer).problem['code'], 'overloaded')
   for (const resolve of answers) resolve()
-  assert.equal(server.upgrade.count, 0)
+  assert.equal(server.subscribers.count, 0)
 })
 
 test('waits a moment for a leader at the handshake, then says that there is none', async (t) => {
@@ -242,7 +242,7 @@ test('reports why a subscription ended, and whether to reconnect, by frame and c
     assert.equal(problem['code'], closed.reason)
     assert.ok(!JSON.stringify(problem).includes('secret'))
     assert.equal(server.errors.length, error instanceof SynodError ? 0 : 1)
-    await eventually(() => assert.equal(server.upgrade.count, 0))
+    await eventually(() => assert.equal(server.subscribers.count, 0))
   }
 })
 
@@ -261,9 +261,9 @@ test('a lost leader is invisible to a subscriber', async (t) => {
 test('at shutdown, closes all subscribers with 1012 and rejects new ones', async (t) => {
   const { server, log } = await startWithTopic(t)
   const all = await Promise.all([1, 2, 3].map(() => server.subscribe('t/subscribe')))
-  await server.upgrade.closeAll()
+  await server.subscribers.closeAll()
   for (const { closed } of all) assert.equal((await closed).code, 1012)
-  assert.equal(server.upgrade.count, 0)
+  assert.equal(server.subscribers.count, 0)
   assert.equal(log.waitingCount, 0)
   assert.equal(
     (await refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe`)).problem['code'],
@@ -283,7 +283,7 @@ test('ignores a subscriber’s messages, but not protocol violations', async (t)
   await eventually(() => assert.equal(received.frames.length, 1))
   received.socket.send(Buffer.alloc(65 * 1024))
   assert.equal((await received.closed).code, 1009)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
 })
 
 test('redirects the handshake to the leader on request', async (t) => {

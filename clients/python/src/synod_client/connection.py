@@ -78,7 +78,7 @@ def _warn_of_renewal(error: SynodError) -> None:
 
 
 class _ConnectWithoutRedirects(connect):
-    """A redirect could take the credentials to a host that is no broker."""
+    """A redirect could take the credentials to a host that is not a broker."""
 
     def process_redirect(self, exc: Exception) -> Exception | str:
         return exc

@@ -11555,7 +11555,7 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Identifies this version of the issuer, for If-Match. */
+                    /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -11669,7 +11669,7 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Identifies this version of the issuer, for If-Match. */
+                    /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -11684,7 +11684,7 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Identifies this version of the issuer, for If-Match. */
+                    /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };

@@ -1,5 +1,5 @@
 import type { Caller } from '../../../access/authenticator.ts'
-import { ANONYMOUS, type Principal } from '../../../access/principal.ts'
+import { ANONYMOUS, isStranger, type Principal } from '../../../access/principal.ts'
 import { refusal } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import type { Meter } from '../../../limits/meter.ts'
@@ -13,11 +13,6 @@ import type { ClientFrameOf, ServerFrame } from './session-frames.ts'
 const AUTH_MS_MAX = 5_000
 const AUTH_HINT =
   'Send {"type":"auth","id":"1","token":"…"} first, or open the session with an Authorization header.'
-
-/** Whether a session of this caller could do nothing, and so has to begin with `auth`. */
-export function needsAuth({ id, grants }: Principal): boolean {
-  return id === ANONYMOUS && grants.length === 0
-}
 
 export interface SessionAccessOptions {
   readonly gateway: GatewayContext
@@ -65,7 +60,7 @@ export class SessionAccess {
   }
 
   start(): void {
-    if (needsAuth(this.#principal)) return this.#awaitAuth()
+    if (isStranger(this.#principal)) return this.#awaitAuth()
     try {
       this.#become(this.#principal)
     } catch (error) {
@@ -144,7 +139,7 @@ export class SessionAccess {
       kind: 'stream',
       meter: this.#options.meter,
       check: (current) => {
-        if (needsAuth(current)) throw refusal(current, [])
+        if (isStranger(current)) throw refusal(current, [])
         this.#principal = current
         onChanged(current)
       },

@@ -1,7 +1,7 @@
 import { SynodError } from '../../../errors.ts'
-import { toProblem } from '../../problem.ts'
 import { checkRule } from '../../server/caller.ts'
 import type { RequestContext } from '../../server/context.ts'
+import { describeError, reportSafely } from '../../server/error-report.ts'
 import { auditError, auditSecretUse } from '../../server/request-audit.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../close-code.ts'
@@ -60,7 +60,7 @@ export class Session implements ServedSocket {
       waiting,
       send: (frame) => this.#send(frame),
       sendError: (error, about) => {
-        auditError(this.#context(), 'frame:auth', error)
+        this.#auditError('frame:auth', error)
         this.#sendError(error, about)
       },
       onAdmitted: () => {
@@ -216,8 +216,7 @@ export class Session implements ServedSocket {
       if (need !== undefined) checkRule(this.#access.principal, need.requirement, need.target)
     } catch (error) {
       const topic = need?.target.topic
-      const path = topic === undefined ? SESSION_PATH : `/v1/topics/${topic}`
-      auditError({ ...this.#context(), path }, `frame:${frame.type}`, error)
+      this.#auditError(`frame:${frame.type}`, error, topic && `/v1/topics/${topic}`)
       // With a sid, the error would end a running subscription that happens to have the same one.
       const isNew =
         (frame.type === 'subscribe' || frame.type === 'watch') && !this.#subscriptions.has(frame.sid)
@@ -258,16 +257,26 @@ export class Session implements ServedSocket {
     about: { readonly id?: string | undefined; readonly sid?: string | undefined },
     isIdempotent = false,
   ): void {
-    const { requestId, parts } = this.#options
-    if (!(error instanceof SynodError))
-      parts.gateway.options.log.error({ error, requestId }, 'A session request failed')
-    const problem = toProblem(error, requestId, SESSION_PATH, isIdempotent)
-    this.#send({ type: 'error', ...about, problem: { ...problem } })
+    this.#report(() => {
+      this.#send({
+        type: 'error',
+        ...about,
+        problem: { ...describeError(this.#context(), error, isIdempotent) },
+      })
+    })
+  }
+
+  #auditError(event: string, error: unknown, path = SESSION_PATH): void {
+    this.#report(() => auditError({ ...this.#context(), path }, event, error))
+  }
+
+  #report(report: () => void): void {
+    reportSafely(this.#context(), () => this.terminate(), report)
   }
 
   /** Does not wait for the client's close frame, which a caller without rights may never send. */
   #lockOut(error: unknown, about: { readonly id: string | undefined }, code: number): void {
-    auditError(this.#context(), 'openSession', error)
+    this.#auditError('openSession', error)
     this.#fail(error, about, code)
     void this.#subscriptions.endAll('detach')
   }

@@ -233,7 +233,7 @@ test('rule 4: a session that does not read is not dropped, and the log is not re
   })
   const furthest = Math.max(...log.reads.map(({ fromOffset }) => fromOffset))
   assert.ok(furthest < 300, `It was read up to ${furthest}.`)
-  assert.equal(server.upgrade.count, 1)
+  assert.equal(server.subscribers.count, 1)
   client.socket.resume()
   await within(20_000, () => assert.deepEqual(client.offsets('a'), upTo(400)))
 })
@@ -299,7 +299,7 @@ test('rule 7: one subscription too many closes with 4505, a frame too large with
   const { limits } = await large.next('welcome')
   large.socket.send(' '.repeat(limits.frameBytes + 1))
   assert.equal(await large.closed, 1009)
-  await eventually(() => assert.equal(server.upgrade.count, 0))
+  await eventually(() => assert.equal(server.subscribers.count, 0))
 })
 
 test('rule 7: a broker that stops sends goaway first, then closes with 1001', async (t) => {
@@ -307,7 +307,7 @@ test('rule 7: a broker that stops sends goaway first, then closes with 1001', as
   const { server, log, topic, client } = await startWithSession(t, { timers })
   client.send(subscribe('a'))
   await client.next('subscribed')
-  const closing = server.upgrade.closeAll()
+  const closing = server.subscribers.closeAll()
   const { closeInMs } = await client.next('goaway')
   log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0], 'records come until it closes'))

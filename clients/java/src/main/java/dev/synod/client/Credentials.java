@@ -35,7 +35,7 @@ final class Credentials implements Interceptor {
   static OkHttpClient secure(OkHttpClient given, Access access) {
     OkHttpClient.Builder secured = given.newBuilder();
     if (access.key != null || access.token != null) {
-      // A redirect could lead to plain HTTP, or to a host that is no broker.
+      // A redirect could lead to plain HTTP, or to a host that is not a broker.
       secured.followRedirects(false).addInterceptor(new Credentials(access));
     }
     if (access.caFile != null) {

@@ -1,0 +1,98 @@
+import type { IncomingMessage } from 'node:http'
+
+import { isStranger, UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
+import type { Target } from '../access/requirements.ts'
+import type { Meter } from '../limits/meter.ts'
+import { FairScheduler } from './follow/fair-scheduler.ts'
+import type { Problem } from './problem.ts'
+import { admit, withCredentialsHint, type AccessRule } from './server/caller.ts'
+import type { RequestContext } from './server/context.ts'
+import { describeError, reportSafely } from './server/error-report.ts'
+import { withResourceMetadata } from './server/protected-resource.ts'
+import { auditError, auditSecretUse } from './server/request-audit.ts'
+import { ClientGone } from './server/request.ts'
+
+/** About a millisecond of work. */
+const STRANGERS_PER_ITERATION = 4
+
+/** An HTTP request or a WebSocket handshake, while its caller is being checked. */
+export interface Arrival extends Pick<
+  RequestContext,
+  'ports' | 'options' | 'requestId' | 'path' | 'host' | 'address' | 'meter'
+> {
+  principal: Principal
+  changes: Map<string, unknown> | undefined
+  /** Names the request in the audit log. */
+  readonly operationId: string
+}
+
+/** What an operation asks of its caller. */
+export interface Terms {
+  readonly rule: AccessRule
+  readonly target: Target
+  /** Applies the caller's limits. Errors: 'rate-limited'. */
+  readonly limit: (meter: Meter) => void
+  /** The audit log records every outcome of a change, and any other use of the cluster secret. */
+  readonly audit: 'change' | 'secret-use' | 'nothing'
+}
+
+/** How an error reaches the client. */
+export interface Rejection {
+  readonly error: unknown
+  /** A retry is safe even if the request had an effect. */
+  readonly isIdempotent: boolean
+  readonly send: (problem: Problem) => void
+  /** Ends the connection without a response. */
+  readonly abort: () => void
+}
+
+/** Admits and rejects callers in the same way for HTTP requests and WebSocket handshakes. */
+export class Gate {
+  readonly #strangers = new FairScheduler(STRANGERS_PER_ITERATION)
+  readonly #waitingMax: number
+
+  /** Beyond `waitingMax` strangers, responses leave at once, because pipelined requests could otherwise fill the memory. */
+  constructor(waitingMax: number) {
+    this.#waitingMax = waitingMax
+  }
+
+  /**
+   * Identifies the caller, checks its rights and limits, and sets `arrival.principal`. Returns a promise only if it has to
+   * wait, so a produce request pays for none. Errors: those of `admit` and `terms.limit`.
+   */
+  admit(request: IncomingMessage, arrival: Arrival, terms: Terms): Promise<void> | undefined {
+    const found = admit(arrival.ports, request, terms.rule, terms.target)
+    if (found instanceof Promise) return found.then((principal) => this.#enter(principal, arrival, terms))
+    return this.#enter(found, arrival, terms)
+  }
+
+  /** Records the error in the audit log, and sends it as a problem. Never rejects. */
+  async reject(request: IncomingMessage, arrival: Arrival, rejection: Rejection): Promise<void> {
+    const { error, isIdempotent, send, abort } = rejection
+    await this.pace(arrival.principal)
+    reportSafely(arrival, abort, () => {
+      auditError(arrival, arrival.operationId, error)
+      if (error instanceof ClientGone) return
+      const problem = withCredentialsHint(describeError(arrival, error, isIdempotent), request)
+      send(withResourceMetadata(problem, arrival.ports, arrival.host))
+    })
+  }
+
+  /**
+   * Spreads the responses to strangers over event loop iterations. Limits cannot stop these callers, and a thousand of them
+   * would otherwise make each iteration so long that other clients' writes time out. `admit` and `reject` call it. Call it
+   * before any other response, and wait for the promise if there is one.
+   */
+  pace(principal = UNKNOWN_CALLER): Promise<void> | undefined {
+    const mustQueue = isStranger(principal) && this.#strangers.waitingCount < this.#waitingMax
+    return mustQueue ? this.#strangers.enter(1) : undefined
+  }
+
+  #enter(principal: Principal, arrival: Arrival, { limit, audit }: Terms): Promise<void> | undefined {
+    arrival.principal = arrival.meter.principal = principal
+    limit(arrival.meter)
+    if (audit === 'change') arrival.changes = new Map()
+    else if (audit === 'secret-use') auditSecretUse(arrival, arrival.operationId)
+    return this.pace(principal)
+  }
+}
