@@ -27,26 +27,20 @@ export function startText({ from, to }: TailQuery): string {
   return `${start ?? 'now'}${toMs === undefined ? '' : ` to ${shortTimeText(toMs)}`}`
 }
 
-/** Chooses where reading starts. Its time range is the keyboard's alternative to dragging in the time bar. */
-export function FromDialog({
-  topic,
-  query,
-  onClose,
-}: {
+function kindOf({ from }: TailQuery): (typeof KINDS)[number][0] {
+  if (from === undefined) return 'now'
+  if (isOffset(from)) return 'offset'
+  return timeIn(from) === undefined ? 'earliest' : 'time'
+}
+
+interface FieldsProps {
   topic: Schemas['Topic']
   query: TailQuery
-  onClose: () => void
-}) {
-  const [fromMs, toMs] = [timeIn(query.from), timeIn(query.to)]
-  const [kind, setKind] = useState<(typeof KINDS)[number][0]>(
-    query.from === undefined
-      ? 'now'
-      : fromMs !== undefined
-        ? 'time'
-        : isOffset(query.from)
-          ? 'offset'
-          : 'earliest',
-  )
+}
+
+/** Chooses where reading starts. Its time range is the keyboard's alternative to dragging in the time bar. */
+export function FromDialog({ topic, query, onClose }: FieldsProps & { onClose: () => void }) {
+  const [kind, setKind] = useState(kindOf(query))
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const data = new FormData(event.target as HTMLFormElement)
@@ -57,9 +51,6 @@ export function FromDialog({
     else setView({ from: kind === 'earliest' ? kind : time('from'), to: time('to') })
     onClose()
   }
-  const secondsOf = (timeMs: number | undefined) =>
-    timeMs === undefined ? '' : inputTime(timeMs).slice(0, 19)
-  const [defaultMs] = useState(Date.now() - DEFAULT_AGE_MS)
   return (
     <Dialog label="Read from" class="from-dialog" onClose={onClose}>
       <form class="stack" onSubmit={submit}>
@@ -69,56 +60,8 @@ export function FromDialog({
         </div>
         {kind === 'now' && <p class="muted">Shows the latest records and each new one, newest first.</p>}
         {kind === 'earliest' && <p class="muted">Reads the whole topic, oldest first.</p>}
-        {kind === 'time' && (
-          <div class="row">
-            <Field label="From" hint={zoneName()}>
-              <input
-                class="input"
-                name="from"
-                type="datetime-local"
-                step="1"
-                max="9999-12-31T00:00"
-                required
-                defaultValue={secondsOf(fromMs ?? defaultMs)}
-              />
-            </Field>
-            <Field label="Until" hint="optional">
-              <input
-                class="input"
-                name="to"
-                type="datetime-local"
-                step="1"
-                max="9999-12-31T00:00"
-                defaultValue={secondsOf(toMs)}
-              />
-            </Field>
-          </div>
-        )}
-        {kind === 'offset' && (
-          <div class="row">
-            <Field label="Partition">
-              <input
-                class="input"
-                name="partition"
-                type="number"
-                min="0"
-                max={topic.partitions.length - 1}
-                required
-                defaultValue={String(query.partition ?? 0)}
-              />
-            </Field>
-            <Field label="Offset">
-              <input
-                class="input"
-                name="offset"
-                type="number"
-                min="0"
-                required
-                defaultValue={isOffset(query.from) ? query.from : '0'}
-              />
-            </Field>
-          </div>
-        )}
+        {kind === 'time' && <TimeFields query={query} />}
+        {kind === 'offset' && <OffsetFields topic={topic} query={query} />}
         <div class="row">
           <Button type="submit" look="primary">
             Read
@@ -127,5 +70,41 @@ export function FromDialog({
         </div>
       </form>
     </Dialog>
+  )
+}
+
+function TimeFields({ query }: { query: TailQuery }) {
+  const [defaultMs] = useState(Date.now() - DEFAULT_AGE_MS)
+  const time = { class: 'input', type: 'datetime-local', step: 1, max: '9999-12-31T00:00' } as const
+  const secondsOf = (timeMs: number | undefined) =>
+    timeMs === undefined ? '' : inputTime(timeMs).slice(0, 19)
+  return (
+    <div class="row">
+      <Field label="From" hint={zoneName()}>
+        <input {...time} name="from" required defaultValue={secondsOf(timeIn(query.from) ?? defaultMs)} />
+      </Field>
+      <Field label="Until" hint="optional">
+        <input {...time} name="to" defaultValue={secondsOf(timeIn(query.to))} />
+      </Field>
+    </div>
+  )
+}
+
+function OffsetFields({ topic, query }: FieldsProps) {
+  const number = { class: 'input', type: 'number', min: 0, required: true } as const
+  return (
+    <div class="row">
+      <Field label="Partition">
+        <input
+          {...number}
+          name="partition"
+          max={topic.partitions.length - 1}
+          defaultValue={String(query.partition ?? 0)}
+        />
+      </Field>
+      <Field label="Offset">
+        <input {...number} name="offset" defaultValue={isOffset(query.from) ? query.from : '0'} />
+      </Field>
+    </div>
   )
 }

@@ -1,17 +1,14 @@
-import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import { countText, plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
-import { useShortcut } from '../ui/shortcuts.ts'
 import { clockText, zoneName } from '../ui/time.ts'
 import { positionText } from './address.ts'
 import type { GapRow, RecordRow, Snapshot } from './tail/messages.ts'
 import { Tokens } from './tokens.tsx'
-import { PAGE_ROWS, type TailControl } from './use-tail.ts'
+import { useRowKeys, useScrolling } from './use-scrolling.ts'
+import type { TailControl } from './use-tail.ts'
 import type { Column } from './values/columns.ts'
 
-/** With the header, the list has 60 rows in the DOM. */
-const ROWS_MAX = 59
-const ROW_HEIGHT = { wide: 32, narrow: 56 }
 const KEY_CHARACTERS_MAX = 24
 
 interface RecordListProps {
@@ -24,62 +21,16 @@ interface RecordListProps {
 
 /** Scrolls through the worker's whole ring, but renders only the rows near the visible ones. */
 export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) {
-  const ref = useRef<HTMLDivElement>(null)
-  const rowHeight = isNarrow ? ROW_HEIGHT.narrow : ROW_HEIGHT.wide
-  const { first, rows, columns, length, found } = snapshot
-  const dropped = tail.isLive ? 0 : snapshot.dropped
+  const { first, rows, columns, length } = snapshot
+  const scrolling = useScrolling(tail, snapshot, isNarrow)
+  const { ref, rowHeight } = scrolling
   const records = rows.filter((row): row is RecordRow => !('gap' in row))
-  const inView = () => {
-    const { scrollTop, clientHeight } = ref.current!
-    return {
-      top: Math.ceil(scrollTop / rowHeight),
-      count: Math.floor(clientHeight / rowHeight) - (isNarrow ? 0 : 1),
-    }
-  }
-  const reportScroll = (): void => {
-    const { top, count } = inView()
-    const wantsMore = !tail.isLive && !tail.isStopped && top > 0 && top + ROWS_MAX > length
-    tail.change({
-      first: dropped + Math.max(0, top - Math.max(1, (ROWS_MAX - count) >> 1)),
-      count: top === 0 ? Math.min(ROWS_MAX, count + 12) : ROWS_MAX,
-      isScrolled: top > 0,
-      ...(wantsMore && { wanted: Math.max(tail.wanted, found + PAGE_ROWS) }),
-    })
-  }
-  useLayoutEffect(reportScroll, [isNarrow])
-  useLayoutEffect(() => void (tail.isLive && !tail.isHeld && ref.current?.scrollTo(0, 0)), [tail.isHeld])
-  // Rows that leave the ring above must not move the ones in view.
-  const droppedBefore = useRef(dropped)
-  useLayoutEffect(() => {
-    ref.current?.scrollBy(0, (droppedBefore.current - dropped) * rowHeight)
-    droppedBefore.current = dropped
-  }, [dropped])
-
-  const move = (step: number): void => {
-    const { top, count } = inView()
-    const current = records.findIndex((row) => positionText(row) === (tail.cursor ?? open))
-    const next =
-      current < 0 ? records.find((row) => first + rows.indexOf(row) >= top) : records[current + step]
-    if (next === undefined) return
-    const index = first + rows.indexOf(next)
-    if (index < top || index >= top + count)
-      ref.current?.scrollTo(0, (index < top ? index : index - count + 1) * rowHeight)
-    ref.current?.focus({ preventScroll: true })
-    tail.change({ cursor: positionText(next) })
-    if (open !== undefined) setView({ at: positionText(next) }, { replace: true })
-  }
-  const hasFocus = () => document.activeElement === ref.current
-  useShortcut('j', 'Next record', () => move(1))
-  useShortcut('k', 'Previous record', () => move(-1))
-  useShortcut('ArrowDown', '', () => hasFocus() && move(1))
-  useShortcut('ArrowUp', '', () => hasFocus() && move(-1))
-  useShortcut('Enter', 'Open the record', () => tail.cursor !== undefined && setView({ at: tail.cursor }))
+  const selected = open ?? tail.cursor
   const pick = (position: string): void => {
     tail.change({ cursor: position })
     setView({ at: position })
   }
-
-  const selected = tail.cursor ?? open
+  useRowKeys(tail, snapshot, scrolling, open)
   const template = useTemplate(records, columns)
   return (
     <div
@@ -93,7 +44,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
         records.some((row) => positionText(row) === selected) ? `record-${selected}` : undefined
       }
       tabIndex={0}
-      onScroll={reportScroll}
+      onScroll={scrolling.report}
     >
       <Header columns={columns} isHidden={isNarrow} />
       <div

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
 import { plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
 import { shortTimeText } from '../ui/time.ts'
@@ -12,8 +13,8 @@ const REFRESH_MS = 5_000
 const HEIGHT = 32
 
 /** The number of records over time. The bars of the listed rows, or of the chosen range, are dark. */
-export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
-  const { topic, partition } = query
+export function TimeBar({ tail }: { tail: TailControl }) {
+  const { topic, partition } = tail.query
   const params = {
     path: { topic },
     query: { buckets: BUCKETS, ...(partition !== undefined && { partition }) },
@@ -23,12 +24,21 @@ export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
     (signal) => body(api.GET('/v1/topics/{topic}/histogram', { params, signal })),
     REFRESH_MS,
   )
+  if (data === undefined || data.counts.length === 0) return <div class="time-bar wide-only" />
+  return <Bars histogram={data} tail={tail} />
+}
+
+function Bars({
+  histogram,
+  tail: { query, snapshot },
+}: {
+  histogram: Schemas['Histogram']
+  tail: TailControl
+}) {
   /** Times, because the buckets may change during a drag. */
   const [pointed, setPointed] = useState<{ atMs: number; pressedMs: number | undefined }>()
-  if (data === undefined || data.counts.length === 0) return <div class="time-bar wide-only" />
-
-  const { counts, bucketMs, missingPartitions } = data
-  const startMs = Date.parse(data.from)
+  const { counts, bucketMs, missingPartitions } = histogram
+  const startMs = Date.parse(histogram.from)
   const endMs = startMs + counts.length * bucketMs
   const bucketAt = (timeMs: number) =>
     Math.max(0, Math.min(counts.length - 1, Math.floor((timeMs - startMs) / bucketMs)))
@@ -45,25 +55,11 @@ export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
   const chosen = fromMs !== undefined && toMs !== undefined ? [fromMs, toMs - 1] : listed
   const [first, end] = spanOf(pointed ? [pointed.atMs, pointed.pressedMs ?? pointed.atMs] : chosen)
   const range = [startMs + first * bucketMs, startMs + end * bucketMs] as const
-  const most = Math.max(...counts)
-  const bars = (isDark: boolean) =>
-    counts
-      .map((count, index) =>
-        count > 0 && isDark === (index >= first && index < end)
-          ? `M${index + 0.08} ${HEIGHT}h.84v-${Math.max(2, (count / most) * HEIGHT)}h-.84z`
-          : '',
-      )
-      .join('')
   const release = (): void => {
     if (pointed?.pressedMs !== undefined)
       setView({ from: timePosition(range[0]), to: timePosition(range[1]) })
     setPointed(undefined)
   }
-  const sum = (values: readonly number[]) =>
-    plural(
-      values.reduce((total, count) => total + count, 0),
-      'record',
-    )
   const hint =
     missingPartitions.length > 0
       ? `${plural(missingPartitions.length, 'partition')} could not be counted`
@@ -74,7 +70,7 @@ export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
         viewBox={`0 0 ${slots} ${HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`${sum(counts)} from ${shortTimeText(startMs)} to ${shortTimeText(endMs)}. Use From to read a time range.`}
+        aria-label={`${sumText(counts)} from ${shortTimeText(startMs)} to ${shortTimeText(endMs)}. Use From to read a time range.`}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId)
           setPointed({ atMs: timeAt(event), pressedMs: timeAt(event) })
@@ -84,14 +80,29 @@ export function TimeBar({ tail: { query, snapshot } }: { tail: TailControl }) {
         onPointerLeave={() => setPointed(undefined)}
       >
         {(pointed ?? toMs) !== undefined && <rect x={first} width={end - first} height={HEIGHT} />}
-        <path d={bars(false)} />
-        <path class="dark" d={bars(true)} />
+        <path d={pathOf(counts)} />
+        <path class="dark" d={pathOf(counts, first, end)} />
       </svg>
       <span>{shortTimeText(startMs)}</span>
       <span>
-        {pointed ? `${sum(counts.slice(first, end))} from ${range.map(shortTimeText).join(' to ')}` : hint}
+        {pointed
+          ? `${sumText(counts.slice(first, end))} from ${range.map(shortTimeText).join(' to ')}`
+          : hint}
       </span>
       <span>{shortTimeText(startMs + slots * bucketMs)}</span>
     </div>
   )
+}
+
+/** The bars from `first` to before `end`. A bucket with a single record is still visible. */
+function pathOf(counts: readonly number[], first = 0, end = counts.length): string {
+  const most = Math.max(...counts)
+  const barOf = (count: number, index: number) =>
+    `M${first + index + 0.08} ${HEIGHT}h.84v-${count && Math.max(2, (count / most) * HEIGHT)}h-.84z`
+  return counts.slice(first, end).map(barOf).join('')
+}
+
+function sumText(counts: readonly number[]): string {
+  const sum = counts.reduce((total, count) => total + count, 0)
+  return plural(sum, 'record')
 }

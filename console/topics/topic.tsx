@@ -1,4 +1,6 @@
 import type { ComponentType } from 'preact'
+import { Produce } from '../records/produce/produce.tsx'
+import { Records } from '../records/records.tsx'
 import { PageHead } from '../ui/layout.tsx'
 import { ROOT, topicLink } from '../ui/links.ts'
 import { view, type ScreenProps } from '../ui/router.ts'
@@ -16,7 +18,7 @@ interface Tab {
 }
 
 const TABS: readonly Tab[] = [
-  // { title: 'Records', Content: Records },
+  { title: 'Records', Content: Records },
 
   { id: 'partitions', title: 'Partitions', Content: Partitions },
 
@@ -32,7 +34,7 @@ export function Topic({ params: [name = ''] }: ScreenProps) {
   return (
     <>
       <PageHead title={name} trail={[['Topics', `${ROOT}topics`]]} lead={topic && <Summary topic={topic} />}>
-        {/* The Produce button goes here. */}
+        {topic && <Produce topic={topic} />}
       </PageHead>
       {topic && (
         <nav class="tabs" aria-label="Views of this topic">

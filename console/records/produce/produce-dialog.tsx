@@ -8,14 +8,14 @@ import { send } from '../../api/client.ts'
 import { currentBroker } from '../../api/connection.ts'
 import { useAction } from '../../api/hooks.ts'
 import type { Problem, Schemas } from '../../api/types.ts'
-import { Button, CodeLine, CopyButton, Field } from '../../ui/controls.tsx'
+import { Button, CodeLine, CopyButton } from '../../ui/controls.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { countText, durationText } from '../../ui/format.ts'
 import { partitionLink, recordLink } from '../../ui/links.ts'
 import { ProblemNote } from '../../ui/states.tsx'
 import { HEAD_BYTES } from '../values/format.ts'
 import { headerMistake, produceCall, type Draft } from './draft.ts'
-import { ValueField } from './value-field.tsx'
+import { DraftFields } from './draft-fields.tsx'
 
 type Receipt = Schemas['Receipt'] & { readonly slot: string | null; readonly tookMs: number }
 
@@ -54,29 +54,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
         onKeyDown={(event) => event.key === 'Enter' && (event.metaKey || event.ctrlKey) && submit(event)}
       >
         <h2>Produce to {topic.name}</h2>
-        <Field label="Key" hint="Records with the same key stay in order.">
-          <input
-            class="input mono"
-            autocomplete="off"
-            spellcheck={false}
-            placeholder={draft.keyBase64 ? 'The binary key of the original' : 'None'}
-            value={draft.key}
-            onInput={(event) => edit({ key: event.currentTarget.value, keyBase64: undefined })}
-          />
-        </Field>
-        <ValueField draft={draft} onChange={(value) => edit({ value, contentType: undefined })} />
-        <Field label="Headers" hint="One per line.">
-          <textarea
-            class="input mono"
-            rows={Math.min(5, draft.headers.split('\n').length)}
-            spellcheck={false}
-            placeholder="name: value"
-            aria-invalid={mistake !== undefined}
-            value={draft.headers}
-            onInput={(event) => edit({ headers: event.currentTarget.value })}
-          />
-          {mistake && <p class="small trouble">{mistake}</p>}
-        </Field>
+        <DraftFields draft={draft} edit={edit} />
         <div class="row">
           {/* The second click of a double click would store a second record. */}
           <Button

@@ -39,7 +39,7 @@ export function entryOf(record: Received): Entry {
 
 /** A slice would keep the whole string in memory. */
 function shortened(text: string): string {
-  return text.length <= LABEL_CHARACTERS_MAX ? text : [...text].slice(0, LABEL_CHARACTERS_MAX).join('')
+  return text.length <= LABEL_CHARACTERS_MAX ? text : Array.from(text).slice(0, LABEL_CHARACTERS_MAX).join('')
 }
 
 export function searchable({ key, headers, form, value }: Received): Searchable {

@@ -27,7 +27,7 @@ test('any JSON is indented as JSON.stringify would do it', () => {
 })
 
 test('the tokens of any text add up to that text', () => {
-  const awkward = fc.string({ unit: fc.constantFrom(...'"\\{}[]:, \n\r\u2028a1-😀') })
+  const awkward = fc.string({ unit: fc.constantFrom(...Array.from('"\\{}[]:, \n\r\u2028a1-😀')) })
   fc.assert(
     fc.property(awkward, (text) => joined(jsonTokens(text)) === text),
     { numRuns: 2_000 },
@@ -84,7 +84,10 @@ test('flat objects with the same fields get columns', () => {
 
 test('nested, wide or mixed values get no columns', () => {
   assert.deepEqual(columnsOf('{"a":{"b":1}}'), [])
-  assert.deepEqual(columnsOf(JSON.stringify({ ...Array.from({ length: 9 }, () => 0) })), [])
+  assert.deepEqual(
+    columnsOf(JSON.stringify(Object.fromEntries(Array.from({ length: 9 }, (_, index) => [index, 0])))),
+    [],
+  )
   assert.deepEqual(columnsOf('{"a":1}', '{"b":1}'), [])
 })
 

@@ -2,12 +2,43 @@ import { Field } from '../../ui/controls.tsx'
 import { bytesText } from '../../ui/format.ts'
 import { Tokens } from '../tokens.tsx'
 import { jsonTokens } from '../values/json.ts'
-import { contentTypeOf, jsonMistake, type Draft } from './draft.ts'
+import { contentTypeOf, headerMistake, jsonMistake, type Draft } from './draft.ts'
 
 const COLOURED_CHARACTERS_MAX = 4_000
 
+export function DraftFields({ draft, edit }: { draft: Draft; edit: (change: Partial<Draft>) => void }) {
+  const mistake = headerMistake(draft)
+  return (
+    <>
+      <Field label="Key" hint="Records with the same key stay in order.">
+        <input
+          class="input mono"
+          autocomplete="off"
+          spellcheck={false}
+          placeholder={draft.keyBase64 ? 'The binary key of the original' : 'None'}
+          value={draft.key}
+          onInput={(event) => edit({ key: event.currentTarget.value, keyBase64: undefined })}
+        />
+      </Field>
+      <ValueField draft={draft} onChange={(value) => edit({ value, contentType: undefined })} />
+      <Field label="Headers" hint="One per line.">
+        <textarea
+          class="input mono"
+          rows={Math.min(5, draft.headers.split('\n').length)}
+          spellcheck={false}
+          placeholder="name: value"
+          aria-invalid={mistake !== undefined}
+          value={draft.headers}
+          onInput={(event) => edit({ headers: event.currentTarget.value })}
+        />
+        {mistake && <p class="small trouble">{mistake}</p>}
+      </Field>
+    </>
+  )
+}
+
 /** The text area is transparent, and lies over a coloured copy of its text, which also gives it its height. */
-export function ValueField({ draft, onChange }: { draft: Draft; onChange: (value: string) => void }) {
+function ValueField({ draft, onChange }: { draft: Draft; onChange: (value: string) => void }) {
   const { value } = draft
   const contentType = contentTypeOf(draft)
   if (typeof value !== 'string')
