@@ -107,6 +107,7 @@ function groupsPort(groups: () => Ports['groups']): Ports['groups'] {
     find: async (...call) => groups().find(...call),
     describe: async (...call) => groups().describe(...call),
     list: async (...call) => groups().list(...call),
+    lagSamples: async (...call) => groups().lagSamples(...call),
     alter: async (...call) => groups().alter(...call),
     delete: async (...call) => groups().delete(...call),
     parked: async (...call) => groups().parked(...call),

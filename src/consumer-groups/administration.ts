@@ -28,6 +28,9 @@ function defineCalls(shards: ShardRouter) {
       return leadership.find(key) && groupInfo((await leadership.reach(key)).group)
     }),
     describe: shards.define('groups.describe', 'read-only', describeGroup),
+    lag: shards.define('groups.lag', 'read-only', async ({ leadership, lagSamples }, key: GroupKey) =>
+      lagSamples.of((await leadership.reach(key)).group),
+    ),
     parked: shards.define(
       'groups.parked',
       'read-only',
@@ -94,6 +97,10 @@ export class Administration {
 
   describe(ref: GroupRef) {
     return this.#shards.call(ref, this.#calls.describe, groupKey(ref))
+  }
+
+  lagSamples(ref: GroupRef) {
+    return this.#shards.call(ref, this.#calls.lag, groupKey(ref))
   }
 
   /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */

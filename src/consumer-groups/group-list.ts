@@ -14,9 +14,7 @@ export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise
   const names = shards.define('groups.names', 'read-only', ({ leadership }, query: NameQuery) =>
     firstNames(leadership, query),
   )
-  const summaries = shards.define('groups.summaries', 'read-only', ({ leadership }, ids: number[]) =>
-    summarizeGroups(leadership, ids),
-  )
+  const summaries = shards.define('groups.summaries', 'read-only', summarizeGroups)
   const list = async (query: GroupQuery): Promise<GroupPage> => {
     const { topic, ...rest } = query
     const all = await shards.all()

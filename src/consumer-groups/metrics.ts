@@ -49,7 +49,8 @@ export function describeGroupMetrics(metrics: Metrics, coordinators: () => reado
 
 async function report(coordinators: readonly Coordinator[]): Promise<Reported[]> {
   const ranked = []
-  for (const { leadership } of coordinators) {
+  for (const coordinator of coordinators) {
+    const { leadership } = coordinator
     const { machine, host, clock } = leadership
     await eachOf(machine.topicIds(), (id) => host.ends.of(id).refreshIfStale())
     for (const group of machine.groups()) {
@@ -57,7 +58,7 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
       if (topic === undefined) continue
       // A group without workers would otherwise never count what it loses. The next scrape shows the result.
       void recordTrims(leadership, group, host.ends.of(topic.id).known())?.catch(ignoreExpected)
-      ranked.push({ leadership, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
+      ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
     }
     // Lets heartbeats through between two large shards.
     await new Promise<void>((resolve) => clock.soon(resolve))
@@ -65,8 +66,8 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
   const reported: Reported[] = []
   // Among groups without lag, those with parked records need attention first.
   ranked.sort((a, b) => b.lag - a.lag || b.group.parked - a.group.parked)
-  await eachOf(ranked.slice(0, REPORTED_GROUPS_MAX), async ({ leadership, group, topic }) => {
-    reported.push({ ...(await measure(leadership, group, topic)).summary, state: group })
+  await eachOf(ranked.slice(0, REPORTED_GROUPS_MAX), async ({ coordinator, group, topic }) => {
+    reported.push({ ...(await measure(coordinator, group, topic)).summary, state: group })
   })
   return reported
 }

@@ -60,6 +60,7 @@ export function groupService(parts: Parts): GroupService {
     create: (...call) => admin.create(...call),
     find: (ref) => admin.find(ref),
     describe: (ref) => admin.describe(ref),
+    lagSamples: (ref) => admin.lagSamples(ref),
     list: groupLister(shards),
     alter: (...call) => admin.alter(...call),
     delete: (...call) => admin.delete(...call),

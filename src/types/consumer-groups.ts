@@ -4,6 +4,7 @@ import type {
   GroupPosition,
   GroupStatus,
   GroupPage,
+  LagSample,
   ParkedRecord,
   RecordId,
 } from './group-status.ts'
@@ -37,6 +38,8 @@ export interface ConsumerGroups {
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
   find(group: GroupRef): Promise<GroupInfo | undefined>
   describe(group: GroupRef): Promise<GroupStatus>
+  /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
+  lagSamples(group: GroupRef): Promise<readonly LagSample[]>
   /** Sorted by topic name, then by group name. It fails only if no shard responds. */
   list(query: GroupQuery): Promise<GroupPage>
   /** Errors: 'etag-mismatch', 'invalid-config'. */

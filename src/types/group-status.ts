@@ -35,8 +35,32 @@ export interface GroupSummary {
   /** The age of the oldest of them, or 0. */
   readonly lagMs: number
   readonly parked: number
+  /** Ordered partitions whose next record has failed. */
+  readonly stuckPartitions: number
+  /** Fetches that wait for records or hold some. This is all that a coordinator knows of workers that are not members. */
+  readonly fetches: number
+  /** Set while no new records are leased. Names what holds most of the open records. */
+  readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
+  /** Undefined while the group is not sampled. */
+  readonly rates: GroupRates | undefined
   /** Epoch milliseconds. */
   readonly usedAtMs: number
+}
+
+/** Records per second. */
+export interface GroupRates {
+  readonly appended: number
+  readonly done: number
+}
+
+/** How a coordinator samples the lag of active groups. A group counts as idle after `windowMs` without a change. */
+export const LAG_HISTORY = { intervalMs: 5_000, windowMs: 900_000, groupsPerShard: 100 } as const
+
+export interface LagSample {
+  /** Epoch milliseconds. */
+  readonly atMs: number
+  readonly lag: number
+  readonly members: number
 }
 
 export interface GroupPage {
@@ -52,8 +76,6 @@ export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSum
   readonly open: number
   /** Records that were trimmed before they were acknowledged. */
   readonly lost: number
-  /** Set while no new records are leased. Names what holds most of the open records. */
-  readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
   readonly members: readonly MemberStatus[]
   readonly partitions: readonly GroupPartitionStatus[]
 }

@@ -1,5 +1,6 @@
 import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
+import { LagSamples } from './lag-samples.ts'
 import type { Leadership } from './leadership.ts'
 import { MemberRequests } from './member-requests.ts'
 import { proposeTicks } from './ticks.ts'
@@ -11,12 +12,14 @@ export class Coordinator {
   readonly fetches: Fetches
   readonly members: MemberRequests
   readonly topicSync: TopicSync
+  readonly lagSamples: LagSamples
 
   constructor(leadership: Leadership) {
     this.leadership = leadership
     this.fetches = new Fetches(leadership)
     this.members = new MemberRequests(leadership)
     this.topicSync = new TopicSync(leadership)
+    this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()
     proposeTicks(leadership)
   }

@@ -35,7 +35,11 @@ export class Fetches {
 
   get waitingCount(): number {
     const groups = this.#leadership.machine.groups()
-    return groups.reduce((sum, group) => sum + (this.#queues.get(group)?.waiterCount ?? 0), 0)
+    return groups.reduce((sum, group) => sum + this.waitingIn(group), 0)
+  }
+
+  waitingIn(group: Group): number {
+    return this.#queues.get(group)?.waiterCount ?? 0
   }
 
   /** `leaseMs` counts from the arrival of the call. */

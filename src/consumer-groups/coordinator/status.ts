@@ -23,35 +23,34 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   await ranges.refresh()
   await recordTrims(leadership, group, ranges.known())?.catch(ignoreExpected)
   const { id, config, revision, open, lost } = group
-  const blockedBy = leadership.machine.blockedBy(group)
   const members = memberPartitions(group).map((member) => ({
     ...member,
     leased: coordinator.members.leases.leasedCount(id, member.member),
     heardMs: coordinator.members.leases.heardMs(id, member.member),
   }))
-  const { summary, partitions } = await measure(leadership, group, topic)
+  const { summary, partitions } = await measure(coordinator, group, topic)
   const { self } = leadership.host
-  return { ...summary, id, config, revision, open, lost, blockedBy, members, partitions, coordinator: self }
+  return { ...summary, id, config, revision, open, lost, members, partitions, coordinator: self }
 }
 
 /** Skips the groups that were deleted meanwhile. */
 export async function summarizeGroups(
-  leadership: Leadership,
+  coordinator: Coordinator,
   ids: readonly number[],
 ): Promise<GroupSummary[]> {
-  const { machine, host } = leadership
+  const { machine, host } = coordinator.leadership
   const groups = ids.flatMap((id) => machine.group(id) ?? [])
   await eachOf(new Set(groups.map(({ topicId }) => topicId)), (id) => host.ends.of(id).refresh())
   const summaries: GroupSummary[] = []
   await eachOf(groups, async (group) => {
     const topic = host.topics.byId(group.topicId)
-    if (topic !== undefined) summaries.push((await measure(leadership, group, topic)).summary)
+    if (topic !== undefined) summaries.push((await measure(coordinator, group, topic)).summary)
   })
   return summaries
 }
 
 /** Uses the log ends that this broker already knows. */
-export async function measure(leadership: Leadership, group: Group, topic: Topic) {
+export async function measure({ leadership, fetches, lagSamples }: Coordinator, group: Group, topic: Topic) {
   const { name, mode, paused, parked, usedAtMs } = group
   const views = partitionViews(leadership, group, topic)
   const partitions: GroupPartitionStatus[] = []
@@ -63,8 +62,14 @@ export async function measure(leadership: Leadership, group: Group, topic: Topic
   })
   const oldestAtMs = Math.min(...partitions.map((partition) => partition.oldestAtMs ?? Infinity))
   const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
-  const counts = { members: group.members.size, lag: totalLag(views), lagMs, parked }
-  const summary: GroupSummary = { name, topic: topic.name, mode, paused, ...counts, usedAtMs }
+  const summary: GroupSummary = {
+    name, topic: topic.name, mode, paused,
+    members: group.members.size, lag: totalLag(views), lagMs, parked,
+    stuckPartitions: views.filter(({ stuck }) => stuck !== undefined).length,
+    fetches: fetches.waitingIn(group) + group.deliveries.size,
+    blockedBy: leadership.machine.blockedBy(group),
+    rates: lagSamples.rates(group),
+    usedAtMs }
   return { summary, partitions }
 }
 

@@ -16,6 +16,7 @@ import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
 import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
 import { GROUP_ENDPOINTS } from '../groups/groups.ts'
+import { LAG_ENDPOINT } from '../groups/lag.ts'
 import { PARKED_ENDPOINTS } from '../groups/parked.ts'
 import { SEEK_ENDPOINT } from '../groups/seek.ts'
 import { WORKER_ENDPOINTS } from '../groups/worker-endpoints.ts'
@@ -40,6 +41,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PARTITION_ENDPOINTS,
   ...WORKER_ENDPOINTS,
   ...GROUP_ENDPOINTS,
+  LAG_ENDPOINT,
   SEEK_ENDPOINT,
   ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,

@@ -45,6 +45,22 @@ const progressShape = {
   lag: count('Retained records that are neither acknowledged nor parked.'),
   lagMs: count('The age of the oldest record that counts as lag, or 0.'),
   parked: count('Records that have used up their attempts.'),
+  stuckPartitions: count('Ordered partitions that wait for a failing record.'),
+  fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
+    blockedBy: z
+      .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
+      .optional()
+      .describe(
+        'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
+          'wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.',
+      ),
+  rates: z
+    .object({
+      appended: z.number().min(0).describe('Records per second that the topic received.'),
+      done: z.number().min(0).describe('Records per second that the group acknowledged.'),
+    })
+    .openapi('GroupRates', { description: 'Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.' })
+    .optional(),
   usedAt: time('When the group was last used.'),
 }
 
@@ -114,13 +130,6 @@ export const groupStatusSchema = z
     coordinator: brokerIdSchema('The broker that currently manages the group.'),
     open: count('Records that count towards `openMax`: leased, waiting or parked.'),
     lost: count('Records that were trimmed before they were acknowledged.'),
-    blockedBy: z
-      .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
-      .optional()
-      .describe(
-        'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
-          'wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.',
-      ),
     members: z.array(memberSchema),
     partitions: z.array(groupPartitionSchema),
   })

@@ -21,7 +21,6 @@ export function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusS
     coordinator: String(group.coordinator),
     open: group.open,
     lost: group.lost,
-    blockedBy: group.blockedBy,
     members: group.members.map(({ member, partitions, leased, heardMs }) => ({
       member,
       partitions: [...partitions],
@@ -39,6 +38,7 @@ function definitionJson(topic: string, { name, id, mode, config, paused }: Omit<
   return { name, topic, id: String(id), mode, config, paused }
 }
 
-function progressJson({ lag, lagMs, parked, usedAtMs }: Omit<GroupSummary, 'members'>) {
-  return { lag, lagMs, parked, usedAt: timeText(usedAtMs) }
+function progressJson(group: Omit<GroupSummary, 'members'>) {
+  const { lag, lagMs, parked, stuckPartitions, fetches, blockedBy, rates, usedAtMs } = group
+  return { lag, lagMs, parked, stuckPartitions, fetches, blockedBy, rates, usedAt: timeText(usedAtMs) }
 }

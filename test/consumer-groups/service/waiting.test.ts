@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WAITING_PER_GROUP_MAX } from '../../../src/consumer-groups/coordinator/fetches.ts'
 import { OUTSTANDING_REQUESTS_MAX } from '../../../src/transport/limits.ts'
+import { LAG_HISTORY } from '../../../src/types/group-status.ts'
 import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
 
 test('fetches at all brokers are served in order, and a record costs one lease command', async (t) => {
@@ -34,6 +35,10 @@ test('a waiting fetch gets a retry when it is due, and records after a pause end
 })
 
 test('logs at other brokers are watched only while a fetch waits, and an idle group costs nothing', async (t) => {
+  // Simulating 15 minutes would take several seconds.
+  const usual = { ...LAG_HISTORY }
+  Object.assign(LAG_HISTORY, { windowMs: 15_000 })
+  t.after(() => Object.assign(LAG_HISTORY, usual))
   const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
   const { cluster } = scene
   const requests = watchRequests(cluster)
@@ -48,6 +53,8 @@ test('logs at other brokers are watched only while a fetch waits, and an idle gr
   assert.ok(requests.kinds.length < 40, 'The coordinator polls.')
   await cluster.pass(2_000)
   assert.equal(requests.pending, 0)
+  // The lag of a group is sampled until it counts as idle.
+  await cluster.pass(LAG_HISTORY.windowMs + 2 * LAG_HISTORY.intervalMs)
   const { time } = scene.groups(scene.coordinator()).coordinators.of(scene.shard().replica.group).leadership
   const clockReadings = t.mock.method(time, 'ranMs')
   requests.kinds.length = 0

@@ -158,6 +158,14 @@ test('administering groups', async (t) => {
     assert.deepEqual((await fetch()).ids, ['0@1'])
   })
 
+  await t.test('the status shows a failing record and the fetches, and the lag has a history', async () => {
+    const { topic, group, fetch } = await scene([1, 1], { config: { retryMs: 60_000 } })
+    await fetch(`wait=0&failed=${(await fetch('limit=1')).delivery}`)
+    await api.get(group).expect(fields({ stuckPartitions: 1, fetches: 1 }))
+    await api.get(`${group}/lag`).expect(200).expect(fields({ intervalMs: 5_000 }))
+    await api.get(`${topic}/groups/other/lag`).expect(problem('group-not-found'))
+  })
+
   await t.test('an ordered group replays nothing, and removes only its members', async () => {
     const { group, fetch } = await scene([1], { config: { attemptsMax: 1 } })
     await fetch(`wait=0&failed=${(await fetch()).delivery}`)
