@@ -79,6 +79,7 @@ export function gatewayPorts(options: {
       brokers: () => options.services()?.status.brokers() ?? [],
       describe: async () => services().status.describe(),
       watch: (request) => services().events.watch(request),
+      checkStop: async (broker) => services().stopChecks.check(broker),
       health: options.health,
     },
   }

@@ -8,6 +8,7 @@ import { Controller } from '../controller/controller.ts'
 import { Leaderships } from '../controller/leaderships.ts'
 import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
 import { Operations } from '../controller/operations/operations.ts'
+import { StopChecks } from '../controller/stop-checks.ts'
 import { TopicDirectory } from '../controller/topics.ts'
 import { OwnWritesLog } from '../partition/log/own-writes.ts'
 import { PartitionLog } from '../partition/log/partition-log.ts'
@@ -89,5 +90,6 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     leaderships,
     status,
     events: new ClusterEvents({ ...engine, self: self.broker, group, status, wallMs }),
+    stopChecks: new StopChecks({ ...engine, brokers: () => status.brokers() }),
   }
 }

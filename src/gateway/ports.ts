@@ -8,6 +8,7 @@ import type { Feed } from '../types/events/feed.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
+import type { StopCheck } from '../types/stop-check.ts'
 import type { Topic, TopicQuery, TopicSpec } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import type { Log } from '../types/log.ts'
@@ -93,6 +94,8 @@ export interface ClusterView {
   describe(): Promise<readonly BrokerStatus[]>
   /** A snapshot and the recent history, then each change. It needs no majority. */
   watch(options: ClusterFeedOptions): Feed<ClusterEvent>
+  /** Whether writes would continue without this broker. */
+  checkStop(broker: BrokerId): Promise<StopCheck>
   /** A broker is ready once it has recovered its store and registered with the controller. */
   health(): Health
 }

@@ -5,6 +5,7 @@ import { ByteBudget } from '../../src/gateway/server/byte-budget.ts'
 import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus } from '../../src/types/status.ts'
+import type { StopCheck } from '../../src/types/stop-check.ts'
 import { LongRequests } from '../../src/gateway/server/long-requests.ts'
 import { ClientAddresses } from '../../src/gateway/server/client-address.ts'
 import { Meter } from '../../src/limits/meter.ts'
@@ -57,6 +58,17 @@ export class FakeCluster implements ClusterView {
 
   watch(): never {
     throw new SynodError('no-leader', 'The fake cluster has no events.')
+  }
+
+  checkStop(): Promise<StopCheck> {
+    const partitionCounts = { none: 0, spare: 1, 'no-spare': 2, unknown: 0, stops: 0 }
+    return Promise.resolve({
+      isSafe: true,
+      metadata: 'no-spare',
+      internalTopics: 'none',
+      partitionCounts,
+      examples: [],
+    })
   }
 
   health() {

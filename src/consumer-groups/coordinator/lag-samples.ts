@@ -75,7 +75,7 @@ export class LagSamples {
       const { samples } = history
       const sample = this.#sample(group)
       if (sample !== undefined) {
-        // A group whose workers have died does not change any more, but its lag still grows.
+        // A group whose workers have died no longer changes, but its lag still grows.
         if (sample.lag !== samples.at(-1)?.lag) history.activeAtMs = clock.nowMs()
         if (samples.push(sample) > windowMs / intervalMs + 1) samples.shift()
       }

@@ -63,13 +63,20 @@ export async function measure({ leadership, fetches, lagSamples }: Coordinator, 
   const oldestAtMs = Math.min(...partitions.map((partition) => partition.oldestAtMs ?? Infinity))
   const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
   const summary: GroupSummary = {
-    name, topic: topic.name, mode, paused,
-    members: group.members.size, lag: totalLag(views), lagMs, parked,
+    name,
+    topic: topic.name,
+    mode,
+    paused,
+    members: group.members.size,
+    lag: totalLag(views),
+    lagMs,
+    parked,
     stuckPartitions: views.filter(({ stuck }) => stuck !== undefined).length,
     fetches: fetches.waitingIn(group) + group.deliveries.size,
     blockedBy: leadership.machine.blockedBy(group),
     rates: lagSamples.rates(group),
-    usedAtMs }
+    usedAtMs,
+  }
   return { summary, partitions }
 }
 

@@ -77,13 +77,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      const { broker: id } = c.req.valid('param')
-      const broker = (await describeBrokers(c.env)).find((candidate) => candidate.id === id)
-      if (broker === undefined)
-        throw new SynodError('not-found', `There is no broker '${id}'.`, {
-          hint: 'List them with GET /v1/brokers.',
-        })
-      return c.json(broker, 200)
+      return c.json(namedMember(await describeBrokers(c.env), c.req.valid('param').broker), 200)
     },
   }),
   probe({
@@ -132,6 +126,18 @@ async function describeBrokers({ ports, principal }: RequestContext) {
     ? {}
     : { recordsPerSecond: undefined, latency: undefined }
   return brokers.map((broker) => ({ ...brokerJson(broker, stats.get(broker.id)), ...hidden }))
+}
+
+/** Error: 'not-found'. */
+export function namedMember<Broker extends { readonly id: string | number }>(
+  brokers: readonly Broker[],
+  id: string,
+): Broker {
+  const broker = brokers.find((candidate) => String(candidate.id) === id)
+  if (broker !== undefined) return broker
+  throw new SynodError('not-found', `There is no broker '${id}'.`, {
+    hint: 'List them with GET /v1/brokers.',
+  })
 }
 
 interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {

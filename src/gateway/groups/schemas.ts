@@ -47,19 +47,21 @@ const progressShape = {
   parked: count('Records that have used up their attempts.'),
   stuckPartitions: count('Ordered partitions that wait for a failing record.'),
   fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
-    blockedBy: z
-      .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
-      .optional()
-      .describe(
-        'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
-          'wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.',
-      ),
+  blockedBy: z
+    .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
+    .optional()
+    .describe(
+      'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
+        'wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.',
+    ),
   rates: z
     .object({
       appended: z.number().min(0).describe('Records per second that the topic received.'),
       done: z.number().min(0).describe('Records per second that the group acknowledged.'),
     })
-    .openapi('GroupRates', { description: 'Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.' })
+    .openapi('GroupRates', {
+      description: 'Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.',
+    })
     .optional(),
   usedAt: time('When the group was last used.'),
 }

@@ -5,7 +5,7 @@ import { all, groupScene, PLAIN_SPEC } from './scene.ts'
 
 const { intervalMs, groupsPerShard } = LAG_HISTORY
 
-test('the lag is sampled before anybody asks, and a seek does not distort the rates', async (t) => {
+test('the lag is sampled before a client asks, and a seek does not distort the rates', async (t) => {
   const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
   const { cluster, ref, groups, produce, fetch, settle, describe } = scene
   assert.equal((await describe()).rates, undefined)
@@ -40,7 +40,9 @@ test('a shard samples a limited number of groups, and prefers those that callers
   await cluster.finish(Promise.all(others.map((other) => groups().create(other, PLAIN_SPEC))))
   const unsampled = async () => {
     await cluster.pass(2 * intervalMs)
-    const statuses = await cluster.finish(Promise.all([ref, ...others].map((each) => groups().describe(each))))
+    const statuses = await cluster.finish(
+      Promise.all([ref, ...others].map((each) => groups().describe(each))),
+    )
     return statuses.filter(({ rates }) => rates === undefined).map(({ name }) => name)
   }
   const before = await unsampled()

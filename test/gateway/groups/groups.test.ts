@@ -162,7 +162,10 @@ test('administering groups', async (t) => {
     const { topic, group, fetch } = await scene([1, 1], { config: { retryMs: 60_000 } })
     await fetch(`wait=0&failed=${(await fetch('limit=1')).delivery}`)
     await api.get(group).expect(fields({ stuckPartitions: 1, fetches: 1 }))
-    await api.get(`${group}/lag`).expect(200).expect(fields({ intervalMs: 5_000 }))
+    await api
+      .get(`${group}/lag`)
+      .expect(200)
+      .expect(fields({ intervalMs: 5_000 }))
     await api.get(`${topic}/groups/other/lag`).expect(problem('group-not-found'))
   })
 

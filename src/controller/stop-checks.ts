@@ -1,0 +1,113 @@
+import type { Registry } from '../partition/hosting/registry.ts'
+import { json, type Call } from '../partition/routing/call.ts'
+import type { Router } from '../partition/routing/router.ts'
+import type { Clock } from '../time/clock.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
+import type { BrokerStatus } from '../types/status.ts'
+import { IMPACTS, type Impact, type StopCheck } from '../types/stop-check.ts'
+import { isInternalTopic } from '../types/topic.ts'
+import type { Metadata } from './metadata/metadata.ts'
+
+const ASK_TIMEOUT_MS = 1_000
+const EXAMPLES_MAX = 10
+
+type LedGroup = readonly [group: GroupId, voters: BrokerId[], inSync: BrokerId[]]
+
+interface Parts {
+  readonly router: Router
+  readonly registry: Registry
+  readonly metadata: Metadata
+  readonly clock: Clock
+  readonly brokers: () => readonly BrokerStatus[]
+}
+
+/** Tells whether writes would continue without a broker. It asks all leaders, because only they know who is in sync. */
+export class StopChecks {
+  readonly #parts: Parts
+  readonly #call: Call<undefined, LedGroup[]>
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#call = parts.router.calls.define({
+      name: 'led-groups',
+      request: json(),
+      reply: json(),
+      effect: () => 'read-only',
+      run: () => this.#ledGroups(),
+    })
+  }
+
+  async check(broker: BrokerId): Promise<StopCheck> {
+    const { metadata, brokers } = this.#parts
+    const claims = await this.#claims()
+    // The replicas of an idle partition stay in sync even on a broker that is shutting down, or whose disk hangs.
+    const fit = brokers().filter(
+      ({ id, state, disk }) => id !== broker && state === 'alive' && disk !== 'stalled',
+    )
+    const remaining = new Set(fit.map(({ id }) => id))
+    const impactOn = (group: GroupId, isPlaced: boolean, minInSync: number | null): Impact => {
+      const impacts = claims.get(group)?.map(([, voters, inSync]): Impact => {
+        if (!voters.includes(broker)) return 'none'
+        const spare =
+          inSync.filter((id) => remaining.has(id)).length - Math.max(minInSync ?? 0, majority(voters.length))
+        return spare < 0 ? 'stops' : spare === 0 ? 'no-spare' : 'spare'
+      })
+      return impacts?.reduce(worse) ?? (isPlaced ? 'unknown' : 'none')
+    }
+
+    const partitionCounts = { none: 0, spare: 0, 'no-spare': 0, unknown: 0, stops: 0 }
+    const examples: StopCheck['examples'][number][] = []
+    let internalTopics: Impact = 'none'
+    for (const { name, partitions, config } of metadata.topics()) {
+      for (const { partition, group, replicas } of partitions) {
+        const impact = impactOn(group, replicas.includes(broker), config.minInSync)
+        if (isInternalTopic(name)) {
+          internalTopics = worse(internalTopics, impact)
+          continue
+        }
+        partitionCounts[impact]++
+        if (!isSafe(impact) && examples.length < EXAMPLES_MAX)
+          examples.push({ topic: name, partition, impact, replicaCount: replicas.length })
+      }
+    }
+    const onMetadata = impactOn(CONTROLLER_GROUP, true, null)
+    return {
+      isSafe: isSafe(onMetadata) && isSafe(internalTopics) && examples.length === 0,
+      metadata: onMetadata,
+      internalTopics,
+      partitionCounts,
+      examples,
+    }
+  }
+
+  /** A deposed leader may not know it yet, so a group can have several claims. An older broker makes none. */
+  async #claims(): Promise<ReadonlyMap<GroupId, readonly LedGroup[]>> {
+    const { router, brokers } = this.#parts
+    const context = { group: CONTROLLER_GROUP, timeoutMs: ASK_TIMEOUT_MS }
+    const asked = brokers().filter(({ state }) => state !== 'dead')
+    const replies = await Promise.all(
+      asked.map(({ id }) => router.calls.at(id, this.#call, undefined, context).catch(() => [])),
+    )
+    const claims = new Map<GroupId, LedGroup[]>()
+    for (const led of replies.flat()) claims.set(led[0], [...(claims.get(led[0]) ?? []), led])
+    return claims
+  }
+
+  #ledGroups(): LedGroup[] {
+    const moment = this.#parts.clock.moment()
+    return this.#parts.registry.led().map(({ group, paxos }) => {
+      const voters = paxos.configuration.voters.map(({ broker }) => broker)
+      const inSync = paxos.progress(moment).filter((each) => each.inSync && voters.includes(each.broker))
+      return [group, voters, inSync.map(({ broker }) => broker)]
+    })
+  }
+}
+
+function worse(one: Impact, other: Impact): Impact {
+  return IMPACTS.indexOf(one) > IMPACTS.indexOf(other) ? one : other
+}
+
+function isSafe(impact: Impact): boolean {
+  return impact !== 'stops' && impact !== 'unknown'
+}
