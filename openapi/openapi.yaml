@@ -3178,6 +3178,29 @@ components:
           maximum: 9007199254740991
           description: Records that have used up their attempts.
           format: int64
+        stuckPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Ordered partitions that wait for a failing record.
+          format: int64
+        fetches:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+          format: int64
+        blockedBy:
+          type: string
+          enum:
+            - leased
+            - waiting
+            - parked
+            - key
+            - shard
+          description: "Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit."
+        rates:
+          $ref: "#/components/schemas/GroupRates"
         usedAt:
           type: string
           format: date-time
@@ -3192,7 +3215,24 @@ components:
         - lag
         - lagMs
         - parked
+        - stuckPartitions
+        - fetches
         - usedAt
+    GroupRates:
+      type: object
+      properties:
+        appended:
+          type: number
+          minimum: 0
+          description: Records per second that the topic received.
+        done:
+          type: number
+          minimum: 0
+          description: Records per second that the group acknowledged.
+      required:
+        - appended
+        - done
+      description: Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
     GroupInfo:
       type: object
       properties:
@@ -3389,6 +3429,29 @@ components:
           maximum: 9007199254740991
           description: Records that have used up their attempts.
           format: int64
+        stuckPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Ordered partitions that wait for a failing record.
+          format: int64
+        fetches:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+          format: int64
+        blockedBy:
+          type: string
+          enum:
+            - leased
+            - waiting
+            - parked
+            - key
+            - shard
+          description: "Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit."
+        rates:
+          $ref: "#/components/schemas/GroupRates"
         usedAt:
           type: string
           format: date-time
@@ -3410,15 +3473,6 @@ components:
           maximum: 9007199254740991
           description: Records that were trimmed before they were acknowledged.
           format: int64
-        blockedBy:
-          type: string
-          enum:
-            - leased
-            - waiting
-            - parked
-            - key
-            - shard
-          description: "Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit."
         members:
           type: array
           items:
@@ -3437,6 +3491,8 @@ components:
         - lag
         - lagMs
         - parked
+        - stuckPartitions
+        - fetches
         - usedAt
         - coordinator
         - open
@@ -3568,6 +3624,47 @@ components:
           type: boolean
           description: A paused group delivers no records. Workers can still settle the ones they have.
       additionalProperties: false
+    GroupLag:
+      type: object
+      properties:
+        intervalMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The usual time between two samples.
+          format: int64
+        samples:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupLagSample"
+          description: Oldest first.
+      required:
+        - intervalMs
+        - samples
+    GroupLagSample:
+      type: object
+      properties:
+        at:
+          type: string
+          format: date-time
+          description: When the sample was taken.
+          example: 2026-01-31T12:00:00.000Z
+        lag:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Retained records that were neither acknowledged nor parked.
+          format: int64
+        members:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The members of an ordered group.
+          format: int64
+      required:
+        - at
+        - lag
+        - members
     GroupSeekResult:
       type: object
       properties:
@@ -4012,6 +4109,97 @@ components:
           description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
       required:
         - status
+    StopCheck:
+      type: object
+      properties:
+        safe:
+          type: boolean
+          description: "`true` if no impact is `stops` or `unknown`."
+        metadata:
+          $ref: "#/components/schemas/StopImpact"
+        internalTopics:
+          $ref: "#/components/schemas/StopImpact"
+        partitions:
+          $ref: "#/components/schemas/StopImpactCounts"
+        examples:
+          type: array
+          items:
+            $ref: "#/components/schemas/StopExample"
+          description: Up to ten partitions that make a stop unsafe.
+      required:
+        - safe
+        - metadata
+        - internalTopics
+        - partitions
+        - examples
+    StopImpact:
+      type: string
+      enum:
+        - none
+        - spare
+        - no-spare
+        - unknown
+        - stops
+      description: "What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes."
+    StopImpactCounts:
+      type: object
+      properties:
+        spare:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions with the impact `spare`.
+          format: int64
+        noSpare:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions with the impact `no-spare`.
+          format: int64
+        unknown:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions with the impact `unknown`.
+          format: int64
+        stops:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions with the impact `stops`.
+          format: int64
+      required:
+        - spare
+        - noSpare
+        - unknown
+        - stops
+    StopExample:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        impact:
+          $ref: "#/components/schemas/StopImpact"
+        replicaCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of its replicas.
+          format: int64
+      required:
+        - topic
+        - partition
+        - impact
+        - replicaCount
     Rates:
       type: object
       properties:
@@ -9718,6 +9906,106 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/lag:
+    get:
+      operationId: getGroupLag
+      tags:
+        - groups
+      summary: Show the lag of a consumer group over the last 15 minutes
+      description: The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      responses:
+        "200":
+          description: The samples.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupLag"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/topics/{topic}/groups/{group}/seek:
     post:
       operationId: seekGroup
@@ -10639,6 +10927,79 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "403":
           description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/brokers/{broker}/stop-check:
+    get:
+      operationId: checkBrokerStop
+      tags:
+        - cluster
+      summary: Check whether writes would continue without a broker
+      description: "Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^\d{1,5}$
+            description: The id of a broker.
+            example: "1"
+          required: true
+          description: The id of a broker.
+          name: broker
+          in: path
+      responses:
+        "200":
+          description: The result.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/StopCheck"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
           content:
             application/problem+json:
               schema:

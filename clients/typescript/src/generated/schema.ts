@@ -472,6 +472,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/groups/{group}/lag": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show the lag of a consumer group over the last 15 minutes
+         * @description The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["getGroupLag"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/groups/{group}/seek": {
         parameters: {
             query?: never;
@@ -652,6 +672,26 @@ export interface paths {
          * @description Returns the counters, gauges and histograms of this broker only. Needs `observe`.
          */
         get: operations["getMetrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/brokers/{broker}/stop-check": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether writes would continue without a broker
+         * @description Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+         */
+        get: operations["checkBrokerStop"];
         put?: never;
         post?: never;
         delete?: never;
@@ -3089,11 +3129,34 @@ export interface components {
              */
             parked: number;
             /**
+             * Format: int64
+             * @description Ordered partitions that wait for a failing record.
+             */
+            stuckPartitions: number;
+            /**
+             * Format: int64
+             * @description Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+             */
+            fetches: number;
+            /**
+             * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
+             * @enum {string}
+             */
+            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
+            rates?: components["schemas"]["GroupRates"];
+            /**
              * Format: date-time
              * @description When the group was last used.
              * @example 2026-01-31T12:00:00.000Z
              */
             usedAt: string;
+        };
+        /** @description Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled. */
+        GroupRates: {
+            /** @description Records per second that the topic received. */
+            appended: number;
+            /** @description Records per second that the group acknowledged. */
+            done: number;
         };
         GroupInfo: {
             /**
@@ -3224,6 +3287,22 @@ export interface components {
              */
             parked: number;
             /**
+             * Format: int64
+             * @description Ordered partitions that wait for a failing record.
+             */
+            stuckPartitions: number;
+            /**
+             * Format: int64
+             * @description Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+             */
+            fetches: number;
+            /**
+             * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
+             * @enum {string}
+             */
+            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
+            rates?: components["schemas"]["GroupRates"];
+            /**
              * Format: date-time
              * @description When the group was last used.
              * @example 2026-01-31T12:00:00.000Z
@@ -3244,11 +3323,6 @@ export interface components {
              * @description Records that were trimmed before they were acknowledged.
              */
             lost: number;
-            /**
-             * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
-             * @enum {string}
-             */
-            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
             members: components["schemas"]["GroupMember"][];
             partitions: components["schemas"]["GroupPartition"][];
         };
@@ -3336,6 +3410,33 @@ export interface components {
             config?: components["schemas"]["GroupConfigChange"];
             /** @description A paused group delivers no records. Workers can still settle the ones they have. */
             paused?: boolean;
+        };
+        GroupLag: {
+            /**
+             * Format: int64
+             * @description The usual time between two samples.
+             */
+            intervalMs: number;
+            /** @description Oldest first. */
+            samples: components["schemas"]["GroupLagSample"][];
+        };
+        GroupLagSample: {
+            /**
+             * Format: date-time
+             * @description When the sample was taken.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            at: string;
+            /**
+             * Format: int64
+             * @description Retained records that were neither acknowledged nor parked.
+             */
+            lag: number;
+            /**
+             * Format: int64
+             * @description The members of an ordered group.
+             */
+            members: number;
         };
         GroupSeekResult: {
             positions: components["schemas"]["GroupSeekPosition"][];
@@ -3626,6 +3727,60 @@ export interface components {
             reason?: string;
             /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
             clockWarning?: string;
+        };
+        StopCheck: {
+            /** @description `true` if no impact is `stops` or `unknown`. */
+            safe: boolean;
+            metadata: components["schemas"]["StopImpact"];
+            internalTopics: components["schemas"]["StopImpact"];
+            partitions: components["schemas"]["StopImpactCounts"];
+            /** @description Up to ten partitions that make a stop unsafe. */
+            examples: components["schemas"]["StopExample"][];
+        };
+        /**
+         * @description What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+         * @enum {string}
+         */
+        StopImpact: "none" | "spare" | "no-spare" | "unknown" | "stops";
+        StopImpactCounts: {
+            /**
+             * Format: int64
+             * @description Partitions with the impact `spare`.
+             */
+            spare: number;
+            /**
+             * Format: int64
+             * @description Partitions with the impact `no-spare`.
+             */
+            noSpare: number;
+            /**
+             * Format: int64
+             * @description Partitions with the impact `unknown`.
+             */
+            unknown: number;
+            /**
+             * Format: int64
+             * @description Partitions with the impact `stops`.
+             */
+            stops: number;
+        };
+        StopExample: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            impact: components["schemas"]["StopImpact"];
+            /**
+             * Format: int64
+             * @description The number of its replicas.
+             */
+            replicaCount: number;
         };
         Rates: {
             /**
@@ -8412,6 +8567,116 @@ export interface operations {
             };
         };
     };
+    getGroupLag: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The samples. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupLag"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     seekGroup: {
         parameters: {
             query?: never;
@@ -9402,6 +9667,87 @@ export interface operations {
             };
             /** @description `origin-not-allowed`, `forbidden` */
             403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    checkBrokerStop: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The id of a broker. */
+                broker: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The result. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StopCheck"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-found` */
+            404: {
                 headers: {
                     [name: string]: unknown;
                 };
