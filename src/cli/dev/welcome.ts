@@ -23,7 +23,9 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
           `  curl${header} ${second.url}/v1/cluster`,
         ]
   return [
-    outColors.bold(`Synod is ready: ${countText(running.length, 'broker')}, data in ${folder}`),
+    outColors.bold(`Synod is ready. Open the console: ${outColors.cyan(`${first.url}/console/`)}`),
+    '',
+    `${countText(running.length, 'broker')}, data in ${folder}:`,
     ...brokers,
     '',
     ...keyLines(access, folder),
@@ -34,7 +36,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
     ...(access === 'open'
       ? [
           outColors.cyan(`  npx wscat -c '${socket}?from=earliest'`),
-          `In the browser console at ${first.url}:`,
+          `In the developer tools of a browser at ${first.url}:`,
           outColors.cyan(
             `  new WebSocket('${socket}?from=earliest').onmessage = (event) => console.log(event.data)`,
           ),

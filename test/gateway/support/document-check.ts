@@ -31,7 +31,7 @@ export function checkAgainstDocument(method: string, path: string, response: See
   const responses = responsesOf(method, path)
   if (response.headers.get('content-type') === 'application/problem+json')
     return checkProblem(where, response, responses)
-  if (PAGES.test(path)) return
+  if (PAGES.test(path) || path.startsWith('/console')) return
   assert.ok(responses !== undefined, `${where} is in the document.`)
   const documented = responses.get(String(response.status))
   assert.ok(documented !== undefined, `${where} is a documented status.`)
