@@ -1,5 +1,5 @@
 import { computed, signal } from '@preact/signals'
-import { withEvents, type Cluster, type ClusterEvent } from './cluster-state.ts'
+import { withEvents, type Cluster, type ClusterEvent, type Snapshot } from './cluster-state.ts'
 import { openStream } from './streams.ts'
 import type { Problem } from './types.ts'
 
@@ -7,6 +7,9 @@ import type { Problem } from './types.ts'
 export const cluster = signal<Cluster | undefined>(undefined)
 /** Why the cluster's feed has stopped. */
 export const clusterProblem = signal<Problem | undefined>(undefined)
+
+/** How far the cluster's clock is ahead of the browser's. */
+export const clockOffsetMs = signal(0)
 
 /** A string, so that its readers render again only when it changes. */
 const downIds = computed(() =>
@@ -19,6 +22,8 @@ export function isBrokerDown(broker: string | number): boolean {
 
 openStream('feed', { feed: 'cluster' }, (update) => {
   clusterProblem.value = update.problem
-  if (update.problem === undefined)
-    cluster.value = withEvents(cluster.peek(), update.events as ClusterEvent[])
+  if (update.problem !== undefined) return
+  const events = update.events as (Snapshot | ClusterEvent)[]
+  if (events[0]?.type === 'snapshot') clockOffsetMs.value = Date.parse(events[0].time) - Date.now()
+  cluster.value = withEvents(cluster.peek(), events)
 })

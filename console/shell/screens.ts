@@ -10,7 +10,7 @@ export interface Screen {
 }
 
 export const SCREENS: readonly Screen[] = [
-  // { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
+  { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
 
   { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
   { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },

@@ -45,17 +45,25 @@ interface LeaderCellsProps {
   /** By partition. */
   leaders: readonly (string | null | undefined)[]
   isMoved?: (partition: number) => boolean
+  /** The cells of all other brokers fade. */
+  pointed?: string | undefined
 }
 
 /** One cell per partition, which shows its leader and links to it. */
-export function LeaderCells({ topic, leaders, isMoved }: LeaderCellsProps) {
+export function LeaderCells({ topic, leaders, isMoved, pointed }: LeaderCellsProps) {
   return (
     <div class="leader-cells">
       {leaders.slice(0, CELLS_MAX).map((leader, partition) => {
         const label = `Partition ${partition}: ${leader ? `broker ${leader} leads` : 'no leader'}`
         const look = `${leader ? hueOf(leader) : 'leaderless'}${isMoved?.(partition) === true ? ' moved' : ''}`
+        const fade = pointed !== undefined && leader && leader !== pointed ? ' faded' : ''
         return (
-          <a class={`cell ${look}`} href={partitionLink(topic, partition)} title={label} aria-label={label}>
+          <a
+            class={`cell ${look}${fade}`}
+            href={partitionLink(topic, partition)}
+            title={label}
+            aria-label={label}
+          >
             {leader}
           </a>
         )

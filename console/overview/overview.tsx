@@ -1,0 +1,116 @@
+import { useEffect, useState } from 'preact/hooks'
+import { api, body } from '../api/client.ts'
+import type { Cluster } from '../api/cluster-state.ts'
+import { cluster, clusterProblem } from '../api/cluster.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { CodeLine } from '../ui/controls.tsx'
+import { countText, decimalText, durationText } from '../ui/format.ts'
+import { Figures, PageHead } from '../ui/layout.tsx'
+import { brokerLink } from '../ui/links.ts'
+import { ProblemNote, Waiting } from '../ui/states.tsx'
+import { BrokerTable } from './broker-table.tsx'
+import { clusterNowMs } from './clock.ts'
+import { FirstSteps } from './first-steps.tsx'
+import { HistoryList } from './history-list.tsx'
+import { Leaders, TOPICS_MAX } from './leaders.tsx'
+import { RateChart } from './rate-chart.tsx'
+import { statusOf, unwritable } from './status.ts'
+
+const REFRESH_MS = 2_500
+/** An ordinary election is over well before this. */
+const STUCK_MS = 2_500
+
+export function Overview() {
+  const query = { stats: 'true', sort: 'activity', limit: TOPICS_MAX } as const
+  const topics = useQuery(
+    'topics',
+    (signal) => body(api.GET('/v1/topics', { params: { query }, signal })),
+    REFRESH_MS,
+  )
+  const brokers = useQuery('brokers', (signal) => body(api.GET('/v1/brokers', { signal })), 2 * REFRESH_MS)
+  const about = useQuery('cluster', (signal) => body(api.GET('/v1/cluster', { signal }))).data
+  const state = cluster.value
+  if (state === undefined || about === undefined)
+    return (
+      <>
+        <h1 class="visually-hidden">Overview</h1>
+        {clusterProblem.value ? <ProblemNote problem={clusterProblem.value} /> : <Waiting lines={8} />}
+      </>
+    )
+  const { totals, items = [] } = topics.data ?? {}
+  return (
+    <div class="overview">
+      <StatusHead state={state} dev={about.dev}>
+        {state.topicCount > 0 && (
+          <Figures
+            items={[
+              [decimalText(totals?.recordsPerSecond), 'records/s'],
+              [durationText(medianStoreMs(brokers.data?.items ?? [])), 'to store, median'],
+              [countText(state.topicCount), state.topicCount === 1 ? 'topic' : 'topics'],
+              [countText(totals?.records), totals?.records === 1 ? 'record' : 'records'],
+            ]}
+          />
+        )}
+      </StatusHead>
+      <ProblemNote problem={clusterProblem.value?.retryable === false ? clusterProblem.value : undefined} />
+      <FirstSteps
+        state={state}
+        isDev={about.dev !== undefined}
+        onStored={() => [topics, brokers].forEach((each) => each.reload())}
+      />
+      {state.topicCount > 0 && <RateChart state={state} everyMs={REFRESH_MS} />}
+      <div class="columns">
+        <BrokerTable state={state} details={brokers.data?.items ?? []} canKill={about.dev !== undefined} />
+        {state.topicCount > 0 ? <Leaders state={state} busiest={items} /> : <HistoryList state={state} />}
+      </div>
+      {state.topicCount > 0 && <HistoryList state={state} />}
+    </div>
+  )
+}
+
+interface StatusHeadProps {
+  state: Cluster
+  dev: Schemas['Cluster']['dev']
+  children: preact.ComponentChildren
+}
+
+function StatusHead({ state, dev, children }: StatusHeadProps) {
+  const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
+  const situation = { ...state, nowMs: clusterNowMs(), isStuck, restartAfterMs: dev?.restartAfterMs }
+  const { title, lead, command, broker } = statusOf(situation)
+  const text = (
+    <>
+      {lead.filter(Boolean).join(' ')} {broker && <a href={brokerLink(broker)}>Show broker {broker}</a>}
+    </>
+  )
+  return (
+    <>
+      <PageHead title={title} lead={text}>
+        {children}
+      </PageHead>
+      <p class="visually-hidden" role="status">
+        {title}
+      </p>
+      {command && <CodeLine code={command} />}
+    </>
+  )
+}
+
+/** Whether the condition has held for this long. */
+function useLasting(holds: boolean, ms: number): boolean {
+  const [hasLasted, setLasted] = useState(false)
+  useEffect(() => {
+    setLasted(false)
+    const timer = holds ? setTimeout(() => setLasted(true), ms) : undefined
+    return () => clearTimeout(timer)
+  }, [holds, ms])
+  return holds && hasLasted
+}
+
+/** Brokers report only their own medians, so this is the one in the middle of all measurements. */
+function medianStoreMs(brokers: readonly Schemas['Broker'][]): number | undefined {
+  const all = brokers.flatMap(({ latency }) => latency?.replication ?? []).sort((a, b) => a.p50Ms - b.p50Ms)
+  let left = all.reduce((sum, { count }) => sum + count, 0) / 2
+  return all.find(({ count }) => (left -= count) <= 0)?.p50Ms
+}

@@ -1,0 +1,31 @@
+import type { Schemas } from '../api/types.ts'
+
+const WINDOWS_MS = [1, 2, 5, 10, 15].map((minutes) => minutes * 60_000)
+
+/**
+ * The points of the chart, up to the present. Its window is as short as the activity allows, so that the first records of a
+ * young cluster fill it.
+ */
+export function rateSeries(
+  rates: Schemas['Rates'],
+  nowMs: number,
+  isDown: (name: string) => boolean = () => false,
+) {
+  const middleOf = (step: number): number => Date.parse(rates.from) + (step + 0.5) * rates.stepMs
+  const steps = Array.from(rates.series[0]?.values ?? [], (_, step) => step)
+  const firstBusy = steps.find((step) => rates.series.some(({ values }) => values[step]! > 0))
+  const ageMs = firstBusy === undefined ? 0 : nowMs - middleOf(firstBusy - 1)
+  const fromMs = nowMs - (WINDOWS_MS.find((windowMs) => windowMs >= ageMs) ?? WINDOWS_MS.at(-1)!)
+  // One point lies left of the window, so that the lines reach its edge.
+  const shown = steps.filter((step) => middleOf(step + 1) > fromMs)
+  return {
+    fromMs,
+    toMs: nowMs,
+    timesMs: [...shown.map(middleOf), nowMs],
+    series: rates.series.map(({ name, values, current }) => ({
+      name,
+      // The current rate still covers the last seconds of a dead broker.
+      values: [...shown.map((step) => values[step]!), isDown(name) ? 0 : current],
+    })),
+  }
+}

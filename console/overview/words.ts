@@ -1,0 +1,43 @@
+import type { ClusterEvent } from '../api/cluster-state.ts'
+import type { Schemas } from '../api/types.ts'
+import { countText, listText } from '../ui/format.ts'
+
+const NUMBERS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine']
+
+export const countWord = (count: number): string => NUMBERS[count] ?? countText(count)
+export const upperFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** broker 2, brokers 1 and 3, or 12 brokers */
+export function brokersText(ids: readonly string[]): string {
+  if (ids.length > 5) return `${ids.length} brokers`
+  return `broker${ids.length === 1 ? '' : 's'} ${listText(ids)}`
+}
+
+export function operationText({ kind, broker, topic, partition }: Schemas['Operation']): string {
+  return {
+    'move-replicas': `Moving the replicas of ${topic}/${partition}`,
+    'drain-broker': `Draining broker ${broker}`,
+    'remove-broker': `Removing broker ${broker}`,
+    'repair-broker': `Rebuilding the replicas of broker ${broker}`,
+    'replace-store': `Replacing the store of broker ${broker}`,
+    'unsafe-recover': `Recovering from broker ${broker} alone`,
+  }[kind]
+}
+
+export function isFailover({ reason }: Schemas['LeaderEvent']): boolean {
+  return reason === 'failure' || reason === 'shutdown'
+}
+
+/** The elections that have replaced a broker since it went down. */
+export function failoverOf(
+  events: readonly ClusterEvent[],
+  broker: string,
+  since: string | undefined,
+): Schemas['LeaderEvent'][] {
+  if (since === undefined) return []
+  return events.flatMap((event) =>
+    event.type === 'leader' && event.previous === broker && event.reason === 'failure' && event.time >= since
+      ? event
+      : [],
+  )
+}
