@@ -1032,7 +1032,7 @@ components:
             $ref: "#/components/schemas/FeedEvent"
         cursor:
           type: string
-          description: The position after these events. Omitted if more follow at once.
+          description: The position after these events. Omitted if more follow at once, and by the `paxos` feed.
       required:
         - type
         - sid
@@ -1331,6 +1331,136 @@ components:
       required:
         - partition
         - fence
+      additionalProperties: false
+    PaxosEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - slot
+            - election
+            - catch-up
+          description: "`slot`: the path of one batch of records, from its proposal until it is chosen."
+        time:
+          type: string
+          format: date-time
+          description: When it began.
+          example: 2026-01-31T12:00:00.000Z
+        ballot:
+          type: string
+          description: The ballot of the leader, or the one that won the election.
+        slot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The slot of a path, or the first slot that a catch-up brought.
+          format: int64
+        replica:
+          type: string
+          description: The broker that caught up.
+          example: "1"
+        steps:
+          type: array
+          items:
+            $ref: "#/components/schemas/PaxosStep"
+      required:
+        - type
+        - time
+        - ballot
+        - steps
+      additionalProperties: false
+      description: What all replicas of a partition did for one purpose. It replaces an earlier event with the same `type`, `ballot`, `slot` and `replica`.
+    PaxosStep:
+      type: object
+      properties:
+        kind:
+          type: string
+          enum:
+            - sent
+            - received
+            - syncing
+            - synced
+            - role
+            - chosen
+            - down
+          description: "`sent`, `received`: the two ends of a message. `syncing`, `synced`: a write went to the disk, and became durable. `role`: the replica’s role or leader changed. `chosen`: it learned that slots are chosen. `down`: the leader was last heard from."
+        atMs:
+          type: number
+          description: Milliseconds since the `time` of the event. No message arrives before it was sent.
+        broker:
+          type: string
+          description: The broker at which it happened.
+          example: "1"
+        peer:
+          type: string
+          description: The broker at the other end of the message.
+          example: "1"
+        message:
+          type: string
+          enum:
+            - preVote
+            - preVoteGranted
+            - preVoteRejected
+            - prepare
+            - promise
+            - prepareRequest
+            - acceptSync
+            - accept
+            - accepted
+            - nack
+            - learn
+            - syncRequired
+            - syncRequest
+            - syncChunk
+            - syncReset
+            - resign
+            - transferNow
+            - repairRequest
+            - repairResponse
+            - repairTrimmed
+          description: The protocol’s documentation explains each message.
+        role:
+          type: string
+          enum:
+            - follower
+            - candidate
+            - leader
+            - retired
+        ballot:
+          type: string
+          description: "`0` if there is none."
+        firstSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The first slot of the entries. If it is above `lastSlot`, there are no entries.
+          format: int64
+        lastSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The last slot of the entries, or the slot that a message without entries reports.
+          format: int64
+        commit:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The sender knows that the log is chosen up to this slot.
+          format: int64
+        id:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The same for both ends of a write.
+          format: int64
+        inferred:
+          type: boolean
+          description: The broker’s own trace is gone. This end of the message is known from the other, and its time is a guess.
+      required:
+        - kind
+        - atMs
+        - broker
       additionalProperties: false
     PingFrame:
       type: object
@@ -2435,6 +2565,7 @@ components:
           type: string
           enum:
             - cluster
+            - paxos
           description: The feed to watch.
         topic:
           type: string
@@ -2447,6 +2578,11 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        slot:
+          type: integer
+          minimum: 1
+          maximum: 999999999999999
+          description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
         after:
           type: string
           maxLength: 1024

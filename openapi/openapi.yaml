@@ -545,6 +545,7 @@ components:
           type: string
           enum:
             - cluster
+            - paxos
           description: The feed to watch.
         topic:
           type: string
@@ -557,6 +558,11 @@ components:
           maximum: 99999
           description: The partition number, starting at 0.
           format: int64
+        slot:
+          type: integer
+          minimum: 1
+          maximum: 999999999999999
+          description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
         after:
           type: string
           maxLength: 1024
@@ -1450,7 +1456,7 @@ components:
             $ref: "#/components/schemas/FeedEvent"
         cursor:
           type: string
-          description: The position after these events. Omitted if more follow at once.
+          description: The position after these events. Omitted if more follow at once, and by the `paxos` feed.
       required:
         - type
         - sid
@@ -2187,6 +2193,136 @@ components:
         - operation
       additionalProperties: false
       description: An operation has begun or ended. It needs the grant `observe`.
+    PaxosEvent:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - slot
+            - election
+            - catch-up
+          description: "`slot`: the path of one batch of records, from its proposal until it is chosen."
+        time:
+          type: string
+          format: date-time
+          description: When it began.
+          example: 2026-01-31T12:00:00.000Z
+        ballot:
+          type: string
+          description: The ballot of the leader, or the one that won the election.
+        slot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The slot of a path, or the first slot that a catch-up brought.
+          format: int64
+        replica:
+          type: string
+          description: The broker that caught up.
+          example: "1"
+        steps:
+          type: array
+          items:
+            $ref: "#/components/schemas/PaxosStep"
+      required:
+        - type
+        - time
+        - ballot
+        - steps
+      additionalProperties: false
+      description: What all replicas of a partition did for one purpose. It replaces an earlier event with the same `type`, `ballot`, `slot` and `replica`.
+    PaxosStep:
+      type: object
+      properties:
+        kind:
+          type: string
+          enum:
+            - sent
+            - received
+            - syncing
+            - synced
+            - role
+            - chosen
+            - down
+          description: "`sent`, `received`: the two ends of a message. `syncing`, `synced`: a write went to the disk, and became durable. `role`: the replica’s role or leader changed. `chosen`: it learned that slots are chosen. `down`: the leader was last heard from."
+        atMs:
+          type: number
+          description: Milliseconds since the `time` of the event. No message arrives before it was sent.
+        broker:
+          type: string
+          description: The broker at which it happened.
+          example: "1"
+        peer:
+          type: string
+          description: The broker at the other end of the message.
+          example: "1"
+        message:
+          type: string
+          enum:
+            - preVote
+            - preVoteGranted
+            - preVoteRejected
+            - prepare
+            - promise
+            - prepareRequest
+            - acceptSync
+            - accept
+            - accepted
+            - nack
+            - learn
+            - syncRequired
+            - syncRequest
+            - syncChunk
+            - syncReset
+            - resign
+            - transferNow
+            - repairRequest
+            - repairResponse
+            - repairTrimmed
+          description: The protocol’s documentation explains each message.
+        role:
+          type: string
+          enum:
+            - follower
+            - candidate
+            - leader
+            - retired
+        ballot:
+          type: string
+          description: "`0` if there is none."
+        firstSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The first slot of the entries. If it is above `lastSlot`, there are no entries.
+          format: int64
+        lastSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The last slot of the entries, or the slot that a message without entries reports.
+          format: int64
+        commit:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The sender knows that the log is chosen up to this slot.
+          format: int64
+        id:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The same for both ends of a write.
+          format: int64
+        inferred:
+          type: boolean
+          description: The broker’s own trace is gone. This end of the message is known from the other, and its time is a guess.
+      required:
+        - kind
+        - atMs
+        - broker
+      additionalProperties: false
     TopicList:
       type: object
       properties:
@@ -2820,6 +2956,35 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/Replica"
+        voters:
+          type: array
+          items:
+            type: string
+            description: A broker whose replica votes.
+            example: "1"
+          description: A majority of them decides.
+        maxLagMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: A replica that lags by more milliseconds is not in sync.
+          format: int64
+        maxLagSlots:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: A replica that lags by more slots is not in sync.
+          format: int64
+        leaderships:
+          type: array
+          items:
+            $ref: "#/components/schemas/Leadership"
+          description: The last 16 elections that running brokers have seen, newest first.
+        logEnd:
+          type: array
+          items:
+            $ref: "#/components/schemas/SlotRun"
+          description: The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.
       required:
         - topic
         - partition
@@ -2832,6 +2997,11 @@ components:
         - chosen
         - highWatermark
         - replicas
+        - voters
+        - maxLagMs
+        - maxLagSlots
+        - leaderships
+        - logEnd
     Replica:
       type: object
       properties:
@@ -2875,6 +3045,75 @@ components:
         - lagSlots
         - inSync
         - state
+    Leadership:
+      type: object
+      properties:
+        ballot:
+          type: string
+          description: The ballot of the new leader.
+          example: 1.2.3
+        leader:
+          type: string
+          description: The new leader.
+          example: "1"
+        previous:
+          type: string
+          description: The leader before it, if there was one.
+          example: "1"
+        reason:
+          type: string
+          enum:
+            - created
+            - failure
+            - shutdown
+            - transfer
+            - stepped-down
+            - reconfiguration
+            - restart
+          description: "`created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader."
+        leaderlessMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+          format: int64
+        since:
+          type: string
+          format: date-time
+          description: When it was elected.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - ballot
+        - leader
+        - reason
+        - since
+    SlotRun:
+      type: object
+      properties:
+        firstSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The first of these slots.
+          format: int64
+        lastSlot:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The last of these slots.
+          format: int64
+        ballot:
+          type: string
+          description: The ballot in which they were proposed.
+        proposer:
+          type: string
+          description: The leader of that ballot.
+          example: "1"
+      required:
+        - firstSlot
+        - lastSlot
+        - ballot
+        - proposer
     LeaderMove:
       type: object
       properties:
@@ -8147,6 +8386,118 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/partitions/{partition}/paxos/events:
+    get:
+      operationId: followPaxos
+      tags:
+        - topics
+      summary: Follow the Paxos messages of a partition, as server-sent events
+      description: Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: integer
+            format: int32
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            example: 0
+          required: true
+          description: The partition number, starting at 0.
+          name: partition
+          in: path
+        - schema:
+            type: integer
+            minimum: 1
+            maximum: 999999999999999
+            description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
+          required: false
+          description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
+          name: slot
+          in: query
+        - schema:
+            type: string
+            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          required: false
+          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+          name: ticket
+          in: query
+      responses:
+        "200":
+          description: The events.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            text/event-stream:
+              schema:
+                type: string
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `partition-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `draining`"
           content:
             application/problem+json:
               schema:

@@ -54,7 +54,13 @@ export function gatewayPorts(options: {
         rejectInternalTopic(topic.name)
         return services().clientLog.trim(topic, ...request)
       },
-      paxos: async (topic, partition) => services().inspector.partition(topic, partition),
+      paxos: async (topic, partition) => {
+        const { inspector, traces } = services()
+        const { group } = topic.partitions[partition]!
+        const [state, past] = await Promise.all([inspector.partition(topic, partition), traces.past(group)])
+        return { ...state, ...past }
+      },
+      trace: (topic, partition, slot) => services().traces.watch(topic.partitions[partition]!.group, slot),
     },
     get access() {
       return services().access

@@ -148,7 +148,7 @@ export class ClusterStatus {
       if (!replica.isLeader) continue
       for (const { broker, lagSlots, lagMs } of replica.paxos.progress(moment)) {
         const { slots, ms } = lags.get(broker) ?? { slots: 0, ms: 0 }
-        lags.set(broker, { slots: Math.max(slots, lagSlots), ms: Math.max(ms, lagMs) })
+        lags.set(broker, { slots: Math.max(slots, lagSlots), ms: Math.max(ms, Math.round(lagMs)) })
       }
     }
     return lags

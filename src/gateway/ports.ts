@@ -2,9 +2,11 @@ import type { Access } from '../access/port.ts'
 import type { Author } from '../access/principal.ts'
 import type { Audit } from '../audit/events.ts'
 import type { Statistics } from '../statistics/port.ts'
+import type { Episode } from '../trace/event.ts'
 import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { ClusterEvent, ClusterFeedOptions } from '../types/events/cluster-events.ts'
 import type { Feed } from '../types/events/feed.ts'
+import type { RecentPast } from '../types/events/recent-past.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
@@ -70,7 +72,12 @@ export interface Topics {
    */
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number>
   /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
-  paxos(topic: Topic, partition: number): Promise<PaxosState>
+  paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast>
+  /**
+   * What the replicas have traced: first the kept history, then the news twice a second, which may be none. With `slot`,
+   * it includes the path of that slot if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   */
+  trace(topic: Topic, partition: number, slot: number | undefined): AsyncIterable<readonly Episode[]>
 }
 
 export interface PartitionState {

@@ -1,7 +1,7 @@
 import { align, byTime } from './align.ts'
 import { CHAPTERS_MAX, type Chapter } from './archive.ts'
 import { complete } from './complete.ts'
-import { latestRecordEpisode, rareEpisodes, recordEpisode } from './episodes.ts'
+import { latestSlotEpisode, rareEpisodes, slotEpisode } from './episodes.ts'
 import type { Episode, TraceEvent } from './event.ts'
 import { EVENT_NUMBERS, unpack } from './packed.ts'
 import { GROUP_EVENTS_PER_SECOND, type TraceReport, type TraceRequest } from './recorder.ts'
@@ -105,14 +105,14 @@ export class Collector {
   }
 
   /** The path of the wanted slot, whenever more of it is known, and the path of one of the latest slots. */
-  takeRecords(): Episode[] {
+  takeSlots(): Episode[] {
     const events = this.#events(({ recent, chapters }) => [
       ...recent,
       ...([...chapters.values()].at(-1)?.rare ?? []),
     ])
     const wanted = this.#takeWanted(events)
     const last = this.#live
-    const live = latestRecordEpisode(events, last?.slot ?? 0) ?? (last && recordEpisode(events, last.slot!))
+    const live = latestSlotEpisode(events, last?.slot ?? 0) ?? (last && slotEpisode(events, last.slot!))
     if (live === undefined || (live.slot === last?.slot && live.events.length <= last!.events.length))
       return wanted
     this.#live = live
@@ -123,7 +123,7 @@ export class Collector {
     const slot = this.#wantedSlot
     if (slot === undefined) return []
     const [best] = [this.#events(({ aroundSlot }) => aroundSlot), recent]
-      .flatMap((events) => recordEpisode(events, slot) ?? [])
+      .flatMap((events) => slotEpisode(events, slot) ?? [])
       .sort((a, b) => b.events.length - a.events.length)
     if (best === undefined || best.events.length <= this.#wantedSize) return []
     this.#wantedSize = best.events.length

@@ -29,25 +29,25 @@ export function rareEpisodes(rare: readonly TraceEvent[], all: readonly TraceEve
 }
 
 /** The path of a slot, if its proposal was kept at some replica and it is chosen. */
-export function recordEpisode(events: readonly TraceEvent[], slot: number): Episode | undefined {
+export function slotEpisode(events: readonly TraceEvent[], slot: number): Episode | undefined {
   const path = slotPath(events, slot)
   const chosen = path.find((event) => event.kind === 'chosen')
   const isProposed = path.some(
     (event) =>
       isMessage(event) || (event.kind === 'syncing' && event.broker === brokerOf(chosen?.ballot ?? '0')),
   )
-  return chosen && isProposed ? { kind: 'record', ballot: chosen.ballot, slot, events: path } : undefined
+  return chosen && isProposed ? { kind: 'slot', ballot: chosen.ballot, slot, events: path } : undefined
 }
 
 /** The most complete path among the latest slots above `after`, and of those the newest. */
-export function latestRecordEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
+export function latestSlotEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
   const slots = new Set(
     events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event.lastSlot : [])),
   )
   const paths = [...slots]
     .sort((a, b) => b - a)
     .slice(0, CANDIDATES_MAX)
-    .flatMap((slot) => recordEpisode(events, slot) ?? [])
+    .flatMap((slot) => slotEpisode(events, slot) ?? [])
   const sizeOf = (path: Episode) =>
     path.events.filter((event) => isMessage(event) && event.message === 'accepted').length
   return paths.filter((path) => path.ballot === paths[0]!.ballot).sort((a, b) => sizeOf(b) - sizeOf(a))[0]

@@ -68,10 +68,10 @@ export interface LivenessTrace extends Occurrence {
 
 /** The events of all replicas that belong to one story, in the order of time. */
 export interface Episode {
-  /** `record`: the path of one slot. */
-  readonly kind: 'record' | 'election' | 'catch-up'
+  /** `slot`: the path of one slot. */
+  readonly kind: 'slot' | 'election' | 'catch-up'
   readonly ballot: string
-  /** The slot of a record, or the first slot that a catch-up brought. */
+  /** The slot of a path, or the first slot that a catch-up brought. */
   readonly slot?: number
   /** The broker that caught up. */
   readonly replica?: number

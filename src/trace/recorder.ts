@@ -2,6 +2,7 @@ import { formatBallot, NO_BALLOT, sameBallot, type Ballot } from '../paxos/ballo
 import type { Effect, PaxosEvent } from '../paxos/effects.ts'
 import type { Message } from '../paxos/messages.ts'
 import type { Entry } from '../paxos/state.ts'
+import type { OriginRun } from '../types/events/recent-past.ts'
 import { Archive, QUIET_MS, type Chapter } from './archive.ts'
 import { EVENT_NUMBERS, pack, unpack } from './packed.ts'
 import { RING_EVENTS } from './ring.ts'
@@ -30,13 +31,6 @@ export interface TraceReport {
   readonly recent: readonly number[]
   readonly aroundSlot: readonly number[]
   readonly chapters: readonly Chapter[]
-}
-
-/** Consecutive slots that were proposed in one ballot. */
-export interface OriginRun {
-  readonly ballot: string
-  readonly firstSlot: number
-  lastSlot: number
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { BrokerId } from './ids.ts'
+import type { BrokerId, Replica } from './ids.ts'
 import type { Member } from './topic.ts'
 
 /** A member with its live state, as this broker sees it. */
@@ -39,6 +39,7 @@ export interface PaxosState {
   readonly acceptedSlot: number
   readonly chosen: number
   readonly highWatermark: number
+  readonly voters: readonly Replica[]
   /** A leader lists all replicas, a follower only itself. */
   readonly replicas: readonly VoterProgress[]
 }

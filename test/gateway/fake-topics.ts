@@ -1,6 +1,7 @@
 import { SynodError } from '../../src/errors.ts'
 import type { PartitionState, Topics } from '../../src/gateway/ports.ts'
-import { brokerId, groupId, topicId, type BrokerId } from '../../src/types/ids.ts'
+import { brokerId, storeId, groupId, topicId, type BrokerId } from '../../src/types/ids.ts'
+import type { RecentPast } from '../../src/types/events/recent-past.ts'
 import type { PaxosState } from '../../src/types/status.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Topic, TopicSpec } from '../../src/types/topic.ts'
@@ -156,7 +157,11 @@ export class FakeTopics implements Topics {
     return Promise.resolve(state.logStart)
   }
 
-  paxos(topic: Topic, partition: number): Promise<PaxosState> {
+  trace(): never {
+    throw new SynodError('no-leader', 'The fake topics have no trace.')
+  }
+
+  paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast> {
     const state = this.#log.partition(topic, partition)
     return Promise.resolve({
       answeredBy: brokerId(1),
@@ -168,6 +173,9 @@ export class FakeTopics implements Topics {
       acceptedSlot: state.batches.length,
       chosen: state.batches.length,
       highWatermark: state.highWatermark,
+      voters: this.#brokers.map((broker) => ({ broker, store: storeId('0'.repeat(32)) })),
+      leaderships: [],
+      logEnd: [],
       replicas: this.#brokers.map((broker) => ({
         broker,
         acceptedSlot: state.batches.length,

@@ -42,7 +42,7 @@ test('Shows the path of a record that was stored before the watch began', async 
     await cluster.pass(100)
   }
   const episodes = await history(cluster, cluster.others(leader)[0]!, topic, 2)
-  const paths = episodes.filter(({ kind }) => kind === 'record')
+  const paths = episodes.filter(({ kind }) => kind === 'slot')
   assert.deepEqual(
     paths.map(({ slot }) => slot),
     [2, 5],
@@ -79,7 +79,7 @@ test('Shows an election with the last messages of the dead leader, and its catch
   const episodes = await history(cluster, dead, topic)
   assert.deepEqual(
     episodes.map(({ kind }) => kind),
-    ['election', 'election', 'catch-up', 'record'],
+    ['election', 'election', 'catch-up', 'slot'],
   )
   const { events, ballot } = last(episodes, 'election')
   assert.equal(ballot, `1.2.${leader}`)
@@ -165,7 +165,7 @@ test('Samples a watched partition, although other partitions have used up the bu
   await append(cluster, topic, 1)
   await cluster.pass(200)
   const watch = cluster.services(1).traces.watch(topic.partitions[0]!.group)
-  const next = async () => (await cluster.finish(watch.next())).value.filter(({ kind }) => kind === 'record')
+  const next = async () => (await cluster.finish(watch.next())).value.filter(({ kind }) => kind === 'slot')
   assert.deepEqual(await next(), [])
   await append(cluster, topic, 3)
   assert.deepEqual(

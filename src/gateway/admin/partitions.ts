@@ -4,7 +4,7 @@ import type { BrokerId } from '../../types/ids.ts'
 import { paxosSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
-import { linearizable, partitionParams, redirect } from '../api/parameters.ts'
+import { linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
 import {
   INVALID_BODY,
   json,
@@ -15,6 +15,8 @@ import {
   UNREACHABLE,
 } from '../api/responses.ts'
 import { leaderMoveSchema, offsetsSchema, trimmedSchema, trimSchema } from '../api/schemas.ts'
+import { feedEndpoint } from '../feeds/feed-endpoint.ts'
+import { PAXOS_FEED, slotSchema } from '../feeds/paxos-feed.ts'
 import { findTarget } from '../follow/target.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -107,6 +109,18 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       const state = await c.env.ports.topics.paxos(topic, partition)
       return c.json(paxosJson(topic, partition, state), 200)
     },
+  }),
+  feedEndpoint(PAXOS_FEED, {
+    path: '/v1/topics/{topic}/partitions/{partition}/paxos/events',
+    operationId: 'followPaxos',
+    tags: ['topics'],
+    summary: 'Follow the Paxos messages of a partition, as server-sent events',
+    description:
+      'Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one ' +
+      'slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and ' +
+      'catch-up, and about one slot per second. It never contains the contents of records.',
+    request: { params: partitionParams, query: z.object({ slot: slotSchema, ticket }) },
+    responses: problems(...PARTITION_MISSING, 'no-leader', 'draining'),
   }),
   honoEndpoint({
     route: {

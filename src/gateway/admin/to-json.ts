@@ -1,10 +1,12 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { BrokerStats } from '../../statistics/port.ts'
+import type { RecentPast } from '../../types/events/recent-past.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { brokerSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
+import { leadershipJson } from '../api/leadership.ts'
 import type { PartitionState } from '../ports.ts'
 
 /** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
@@ -42,7 +44,11 @@ function partitionJson(state: PartitionState): z.infer<typeof partitionSchema> {
   }
 }
 
-export function paxosJson(topic: Topic, partition: number, state: PaxosState): z.infer<typeof paxosSchema> {
+export function paxosJson(
+  topic: Topic,
+  partition: number,
+  state: PaxosState & RecentPast,
+): z.infer<typeof paxosSchema> {
   return {
     topic: topic.name,
     partition,
@@ -55,7 +61,19 @@ export function paxosJson(topic: Topic, partition: number, state: PaxosState): z
     acceptedSlot: state.acceptedSlot,
     chosen: state.chosen,
     highWatermark: state.highWatermark,
-    replicas: state.replicas.map((replica) => ({ ...replica, broker: String(replica.broker) })),
+    replicas: state.replicas.map((replica) => ({
+      ...replica,
+      broker: String(replica.broker),
+      lagMs: Math.round(replica.lagMs),
+    })),
+    voters: state.voters.map(({ broker }) => String(broker)),
+    maxLagMs: topic.config.maxLagMs,
+    maxLagSlots: topic.config.maxLagSlots,
+    leaderships: state.leaderships.map((leadership) => ({
+      ...leadershipJson(leadership),
+      since: new Date(leadership.sinceMs).toISOString(),
+    })),
+    logEnd: state.logEnd.map((run) => ({ ...run, proposer: run.ballot.split('.')[2]! })),
   }
 }
 

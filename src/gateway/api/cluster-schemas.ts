@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { leadershipShape } from './leadership.ts'
 import { bounded, brokerIdSchema, count, partitionNumber, time, topicNameSchema } from './schemas.ts'
 import { currentRate, stageLatenciesSchema } from './statistics-schemas.ts'
 
@@ -13,6 +14,19 @@ const replicaSchema = z
     state: z.enum(['leader', 'synced', 'preparing', 'syncing', 'learner', 'unreachable']),
   })
   .openapi('Replica')
+
+const leadershipSchema = z
+  .object({ ...leadershipShape, since: time('When it was elected.') })
+  .openapi('Leadership')
+
+const slotRunSchema = z
+  .object({
+    firstSlot: count('The first of these slots.'),
+    lastSlot: count('The last of these slots.'),
+    ballot: z.string().describe('The ballot in which they were proposed.'),
+    proposer: brokerIdSchema('The leader of that ballot.'),
+  })
+  .openapi('SlotRun')
 
 export const paxosSchema = z
   .object({
@@ -28,6 +42,17 @@ export const paxosSchema = z
     chosen: count('The highest slot known to be chosen.'),
     highWatermark: count('The first offset that is not yet readable.'),
     replicas: z.array(replicaSchema),
+    voters: z.array(brokerIdSchema('A broker whose replica votes.')).describe('A majority of them decides.'),
+    maxLagMs: count('A replica that lags by more milliseconds is not in sync.'),
+    maxLagSlots: count('A replica that lags by more slots is not in sync.'),
+    leaderships: z
+      .array(leadershipSchema)
+      .describe('The last 16 elections that running brokers have seen, newest first.'),
+    logEnd: z
+      .array(slotRunSchema)
+      .describe(
+        'The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.',
+      ),
   })
   .openapi('Paxos')
 

@@ -1,8 +1,8 @@
 import { permits } from '../../access/requirements.ts'
 import type { BrokerSummary, ClusterEvent, ClusterSnapshot } from '../../types/events/cluster-events.ts'
+import { leadershipJson } from '../api/leadership.ts'
 import { operationJson } from '../api/operation-json.ts'
 import { CLUSTER_EVENT_SCHEMAS, type ClusterEventJson } from './cluster-schemas.ts'
-import { leadershipJson } from './event-schemas.ts'
 import type { FeedDefinition } from './feed.ts'
 
 export const CLUSTER_FEED: FeedDefinition = {

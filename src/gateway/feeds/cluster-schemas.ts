@@ -2,7 +2,8 @@ import { z } from '@hono/zod-openapi'
 
 import { brokerSchema, operationSchema } from '../api/cluster-schemas.ts'
 import { brokerIdSchema, count, partitionNumber, time, topicNameSchema } from '../api/schemas.ts'
-import { eventSchema, leadershipShape } from './event-schemas.ts'
+import { leadershipShape } from '../api/leadership.ts'
+import { eventSchema } from './event-schemas.ts'
 
 const cause = z
   .enum(['started', 'process-ended', 'silent'])

@@ -25,13 +25,20 @@ type FeedRoute = Pick<Route, 'path' | 'tags' | 'summary' | 'description' | 'requ
 
 export const afterSchema = z.string().max(1_024).optional()
 
+const RESUMING = {
+  headers: z.object({
+    'last-event-id': z.string().optional().describe('The last id received. Overrides `after`.'),
+  }),
+  query: z.object({ after: afterSchema.describe('The last id received, to continue after it.'), ticket }),
+}
+
 const STREAM_TEXT =
   'Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A ' +
   'failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame.'
 
 /**
  * Serves a feed as server-sent events. The path parameters, if any, are the topic and the partition. `route.responses`
- * lists only the problems.
+ * lists only the problems. A route with a query of its own cannot be resumed.
  */
 export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
   return {
@@ -41,14 +48,8 @@ export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
       access: feed.rule,
       description: `${route.description} ${STREAM_TEXT}`,
       request: {
+        ...(route.request?.query === undefined && RESUMING),
         ...route.request,
-        headers: z.object({
-          'last-event-id': z.string().optional().describe('The last id received. Overrides `after`.'),
-        }),
-        query: z.object({
-          after: afterSchema.describe('The last id received, to continue after it.'),
-          ticket,
-        }),
       },
       responses: { 200: textResponse('The events.', 'text/event-stream'), ...route.responses },
     },
@@ -56,7 +57,8 @@ export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
     handle: (request, response, context, { query }) => {
       const [topic, partition] = context.params
       const after = String(request.headers['last-event-id'] ?? '') || query.get('after')
-      return serve(feed, { topic, partition: partitionOf(partition), after }, request, response, context)
+      const asked = { topic, partition: partitionOf(partition), after, slot: slotOf(query.get('slot')) }
+      return serve(feed, asked, request, response, context)
     },
   }
 }
@@ -64,6 +66,14 @@ export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
 function partitionOf(text: string | undefined): number | undefined {
   if (text === undefined || /^\d{1,5}$/.test(text)) return text === undefined ? undefined : Number(text)
   throw new SynodError('invalid-parameter', `'${text.slice(0, 64)}' is not a partition number.`)
+}
+
+function slotOf(text: string | undefined): number | undefined {
+  if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text === undefined ? undefined : Number(text)
+  throw new SynodError(
+    'invalid-parameter',
+    `'${text.slice(0, 64)}' is not a slot number. Slots count from 1.`,
+  )
 }
 
 async function serve(

@@ -20,6 +20,7 @@ export interface FeedRequest {
   readonly topic?: string | undefined
   readonly partition?: number | undefined
   readonly after?: string | undefined
+  readonly slot?: number | undefined
 }
 
 /** A feed of events, which clients get as server-sent events or in a session. */

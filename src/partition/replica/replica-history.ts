@@ -4,9 +4,7 @@ import type { PaxosEvent } from '../../paxos/effects.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
-import type { Leadership, LeadershipReason } from '../../types/events/leadership.ts'
-
-const LEADERSHIPS_MAX = 16
+import { LEADERSHIPS_MAX, type Leadership, type LeadershipReason } from '../../types/events/leadership.ts'
 
 export interface ReplicaEvents {
   elected: [group: GroupId, leadership: Leadership]

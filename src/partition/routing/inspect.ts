@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Clock } from '../../time/clock.ts'
-import { groupId, type BrokerId, type GroupId, type Replica } from '../../types/ids.ts'
+import { groupId, type BrokerId, type GroupId } from '../../types/ids.ts'
 import type { PaxosState } from '../../types/status.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
@@ -14,7 +14,6 @@ import type { RoutedGroup, Router } from './router.ts'
 export interface GroupState extends PaxosState {
   /** The number of the configuration that is in force at this replica. */
   readonly configuration: number
-  readonly voters: readonly Replica[]
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
   readonly logStart: number

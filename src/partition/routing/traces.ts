@@ -3,11 +3,14 @@ import { SynodError } from '../../errors.ts'
 import { sleep, type Clock } from '../../time/clock.ts'
 import { Collector, type TimedReport } from '../../trace/collector.ts'
 import type { Episode } from '../../trace/event.ts'
+import { withOutage } from '../../trace/outage.ts'
 import type { TraceRequest } from '../../trace/recorder.ts'
+import type { RecentPast } from '../../types/events/recent-past.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { json, type Call } from './call.ts'
+import { joinPasts } from './join-pasts.ts'
 import type { Router } from './router.ts'
 
 /** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
@@ -27,6 +30,7 @@ interface TracesOptions {
 export class Traces {
   readonly #options: TracesOptions
   readonly #report: Call<TraceRequest, TimedReport | null>
+  readonly #past: Call<null, RecentPast>
 
   constructor(options: TracesOptions) {
     this.#options = options
@@ -42,6 +46,24 @@ export class Traces {
         return report === undefined ? null : { ...report, bootId, nowMs }
       },
     })
+    this.#past = router.calls.define({
+      name: 'recent-past',
+      request: json(z.null()),
+      reply: json(),
+      effect: () => 'read-only',
+      run(_, { group }) {
+        const replica = registry.replica(group)
+        return { leaderships: replica?.history?.leaderships ?? [], logEnd: replica?.trace?.origins ?? [] }
+      },
+    })
+  }
+
+  /** The latest elections, and the ballots of the latest slots, as far as the live replicas remember them. */
+  async past(group: GroupId): Promise<RecentPast> {
+    const context = { group, timeoutMs: POLL_MS }
+    const ask = (broker: BrokerId) =>
+      this.#options.router.calls.at(broker, this.#past, null, context).catch(() => [])
+    return joinPasts((await Promise.all(this.#liveReplicas(group).map(ask))).flat())
   }
 
   /**
@@ -56,13 +78,25 @@ export class Traces {
     await this.#poll(group, collector)
     for (let round = 0; ; round++) {
       await this.#poll(group, collector)
-      const episodes = [...collector.takeRare(), ...(round % 2 === 0 ? collector.takeRecords() : [])]
+      const episodes = [
+        ...(await this.#withOutages(group, collector.takeRare())),
+        ...(round % 2 === 0 ? collector.takeSlots() : []),
+      ]
       yield episodes.map((episode) => ({
         ...episode,
         events: episode.events.map((event) => ({ ...event, atMs: event.atMs + epochMs })),
       }))
       await sleep(clock, POLL_MS)
     }
+  }
+
+  async #withOutages(group: GroupId, episodes: readonly Episode[]): Promise<readonly Episode[]> {
+    if (!episodes.some(({ kind }) => kind === 'election')) return episodes
+    const { leaderships } = await this.past(group)
+    return episodes.map((episode) => {
+      const leadership = leaderships.find(({ ballot }) => ballot === episode.ballot)
+      return episode.kind === 'election' && leadership ? withOutage(episode, leadership) : episode
+    })
   }
 
   /** A broker that does not respond, or runs an older version, contributes nothing. */

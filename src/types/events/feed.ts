@@ -1,7 +1,7 @@
 export interface EventBatch<Event> {
   readonly events: readonly Event[]
-  /** Passed as `after`, it continues the feed behind these events. */
-  readonly cursor: string
+  /** Passed as `after`, it continues the feed behind these events. A feed that cannot be continued has none. */
+  readonly cursor?: string | undefined
 }
 
 /**

@@ -1,5 +1,8 @@
 import type { BrokerId } from '../ids.ts'
 
+/** How many elections a replica remembers. */
+export const LEADERSHIPS_MAX = 16
+
 export const LEADERSHIP_REASONS = [
   'created',
   'failure',

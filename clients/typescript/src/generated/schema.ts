@@ -280,6 +280,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/partitions/{partition}/paxos/events": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Follow the Paxos messages of a partition, as server-sent events
+         * @description Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+         */
+        get: operations["followPaxos"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/partitions/{partition}/leader": {
         parameters: {
             query?: never;
@@ -1482,7 +1502,7 @@ export interface components {
              * @description The feed to watch.
              * @enum {string}
              */
-            feed: "cluster";
+            feed: "cluster" | "paxos";
             /**
              * @description The name of a topic.
              * @example orders
@@ -1493,6 +1513,8 @@ export interface components {
              * @description The partition number, starting at 0.
              */
             partition?: number;
+            /** @description Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt. */
+            slot?: number;
             /** @description The `cursor` of an earlier `events` frame, to continue after it. */
             after?: string;
         };
@@ -1978,7 +2000,7 @@ export interface components {
              */
             sid: string;
             events: components["schemas"]["FeedEvent"][];
-            /** @description The position after these events. Omitted if more follow at once. */
+            /** @description The position after these events. Omitted if more follow at once, and by the `paxos` feed. */
             cursor?: string;
         };
         /** @description An event of a feed. Its type determines its other fields. */
@@ -2481,6 +2503,83 @@ export interface components {
             time: string;
             operation: components["schemas"]["Operation"];
         };
+        /** @description What all replicas of a partition did for one purpose. It replaces an earlier event with the same `type`, `ballot`, `slot` and `replica`. */
+        PaxosEvent: {
+            /**
+             * @description `slot`: the path of one batch of records, from its proposal until it is chosen.
+             * @enum {string}
+             */
+            type: "slot" | "election" | "catch-up";
+            /**
+             * Format: date-time
+             * @description When it began.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            time: string;
+            /** @description The ballot of the leader, or the one that won the election. */
+            ballot: string;
+            /**
+             * Format: int64
+             * @description The slot of a path, or the first slot that a catch-up brought.
+             */
+            slot?: number;
+            /**
+             * @description The broker that caught up.
+             * @example 1
+             */
+            replica?: string;
+            steps: components["schemas"]["PaxosStep"][];
+        };
+        PaxosStep: {
+            /**
+             * @description `sent`, `received`: the two ends of a message. `syncing`, `synced`: a write went to the disk, and became durable. `role`: the replica’s role or leader changed. `chosen`: it learned that slots are chosen. `down`: the leader was last heard from.
+             * @enum {string}
+             */
+            kind: "sent" | "received" | "syncing" | "synced" | "role" | "chosen" | "down";
+            /** @description Milliseconds since the `time` of the event. No message arrives before it was sent. */
+            atMs: number;
+            /**
+             * @description The broker at which it happened.
+             * @example 1
+             */
+            broker: string;
+            /**
+             * @description The broker at the other end of the message.
+             * @example 1
+             */
+            peer?: string;
+            /**
+             * @description The protocol’s documentation explains each message.
+             * @enum {string}
+             */
+            message?: "preVote" | "preVoteGranted" | "preVoteRejected" | "prepare" | "promise" | "prepareRequest" | "acceptSync" | "accept" | "accepted" | "nack" | "learn" | "syncRequired" | "syncRequest" | "syncChunk" | "syncReset" | "resign" | "transferNow" | "repairRequest" | "repairResponse" | "repairTrimmed";
+            /** @enum {string} */
+            role?: "follower" | "candidate" | "leader" | "retired";
+            /** @description `0` if there is none. */
+            ballot?: string;
+            /**
+             * Format: int64
+             * @description The first slot of the entries. If it is above `lastSlot`, there are no entries.
+             */
+            firstSlot?: number;
+            /**
+             * Format: int64
+             * @description The last slot of the entries, or the slot that a message without entries reports.
+             */
+            lastSlot?: number;
+            /**
+             * Format: int64
+             * @description The sender knows that the log is chosen up to this slot.
+             */
+            commit?: number;
+            /**
+             * Format: int64
+             * @description The same for both ends of a write.
+             */
+            id?: number;
+            /** @description The broker’s own trace is gone. This end of the message is known from the other, and its time is a guess. */
+            inferred?: boolean;
+        };
         TopicList: {
             items: components["schemas"]["TopicSummary"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
@@ -2909,6 +3008,22 @@ export interface components {
              */
             highWatermark: number;
             replicas: components["schemas"]["Replica"][];
+            /** @description A majority of them decides. */
+            voters: string[];
+            /**
+             * Format: int64
+             * @description A replica that lags by more milliseconds is not in sync.
+             */
+            maxLagMs: number;
+            /**
+             * Format: int64
+             * @description A replica that lags by more slots is not in sync.
+             */
+            maxLagSlots: number;
+            /** @description The last 16 elections that running brokers have seen, newest first. */
+            leaderships: components["schemas"]["Leadership"][];
+            /** @description The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers. */
+            logEnd: components["schemas"]["SlotRun"][];
         };
         Replica: {
             /**
@@ -2934,6 +3049,58 @@ export interface components {
             inSync: boolean;
             /** @enum {string} */
             state: "leader" | "synced" | "preparing" | "syncing" | "learner" | "unreachable";
+        };
+        Leadership: {
+            /**
+             * @description The ballot of the new leader.
+             * @example 1.2.3
+             */
+            ballot: string;
+            /**
+             * @description The new leader.
+             * @example 1
+             */
+            leader: string;
+            /**
+             * @description The leader before it, if there was one.
+             * @example 1
+             */
+            previous?: string;
+            /**
+             * @description `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
+             * @enum {string}
+             */
+            reason: "created" | "failure" | "shutdown" | "transfer" | "stepped-down" | "reconfiguration" | "restart";
+            /**
+             * Format: int64
+             * @description How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+             */
+            leaderlessMs?: number;
+            /**
+             * Format: date-time
+             * @description When it was elected.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            since: string;
+        };
+        SlotRun: {
+            /**
+             * Format: int64
+             * @description The first of these slots.
+             */
+            firstSlot: number;
+            /**
+             * Format: int64
+             * @description The last of these slots.
+             */
+            lastSlot: number;
+            /** @description The ballot in which they were proposed. */
+            ballot: string;
+            /**
+             * @description The leader of that ballot.
+             * @example 1
+             */
+            proposer: string;
         };
         LeaderMove: {
             /**
@@ -6878,6 +7045,112 @@ export interface operations {
                 };
             };
             /** @description `no-leader` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    followPaxos: {
+        parameters: {
+            query?: {
+                /** @description Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt. */
+                slot?: number;
+                /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+                ticket?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The partition number, starting at 0. */
+                partition: number;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The events. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": string;
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `partition-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `draining` */
             503: {
                 headers: {
                     [name: string]: unknown;

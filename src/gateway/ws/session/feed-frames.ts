@@ -4,6 +4,7 @@ import { partitionNumber, topicNameSchema } from '../../api/schemas.ts'
 import { feedEventSchema } from '../../feeds/event-schemas.ts'
 import { afterSchema } from '../../feeds/feed-endpoint.ts'
 import { FEEDS, type FeedName } from '../../feeds/feeds.ts'
+import { slotSchema } from '../../feeds/paxos-feed.ts'
 import { id, sid } from './frame-ids.ts'
 
 const watch = z
@@ -14,6 +15,7 @@ const watch = z
     feed: z.enum(Object.keys(FEEDS) as FeedName[]).describe('The feed to watch.'),
     topic: topicNameSchema.optional(),
     partition: partitionNumber.optional(),
+    slot: slotSchema,
     after: afterSchema.describe('The `cursor` of an earlier `events` frame, to continue after it.'),
   })
   .openapi('WatchFrame', {
@@ -31,7 +33,7 @@ const events = z
     cursor: z
       .string()
       .optional()
-      .describe('The position after these events. Omitted if more follow at once.'),
+      .describe('The position after these events. Omitted if more follow at once, and by the `paxos` feed.'),
   })
   .openapi('EventsFrame', {
     description: 'Events of a feed. The first such frame has the `id` of the `watch` frame.',

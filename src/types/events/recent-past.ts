@@ -1,0 +1,16 @@
+import type { Leadership } from './leadership.ts'
+
+/** Consecutive chosen slots that were proposed in one ballot. */
+export interface OriginRun {
+  readonly ballot: string
+  readonly firstSlot: number
+  lastSlot: number
+}
+
+/** What the running replicas of a group remember. */
+export interface RecentPast {
+  /** Newest first. */
+  readonly leaderships: readonly Leadership[]
+  /** Oldest first. */
+  readonly logEnd: readonly OriginRun[]
+}
