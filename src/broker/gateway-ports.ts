@@ -38,30 +38,7 @@ export function gatewayPorts(options: {
   }
   return {
     log: logPort(services, options.services, checkWritable),
-    topics: {
-      find: async (name, options) => services().directory.find(name, options),
-      list: (query) => services().directory.list(query),
-      suggest: (...call) => options.services()?.directory.suggest(...call),
-      create: async (...call) => {
-        checkWritable()
-        return services().directory.create(...call)
-      },
-      alter: async (...call) => services().directory.alter(...call),
-      delete: async (...call) => services().directory.delete(...call),
-      describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
-      moveLeader: async (topic, partition, to) => services().admin.moveLeader(topic, partition, to),
-      trim: async (topic, ...request) => {
-        rejectInternalTopic(topic.name)
-        return services().clientLog.trim(topic, ...request)
-      },
-      paxos: async (topic, partition) => {
-        const { inspector, traces } = services()
-        const { group } = topic.partitions[partition]!
-        const [state, past] = await Promise.all([inspector.partition(topic, partition), traces.past(group)])
-        return { ...state, ...past }
-      },
-      trace: (topic, partition, slot) => services().traces.watch(topic.partitions[partition]!.group, slot),
-    },
+    topics: topicsPort(services, options.services, checkWritable),
     get access() {
       return services().access
     },
@@ -105,6 +82,37 @@ function logPort(
     read: async (request) => services().clientLog.read(request),
     resolve: async (...request) => services().clientLog.resolve(...request),
     leaderOf: (topic, partition) => servicesIfAny()?.log.leaderOf(topic, partition),
+  }
+}
+
+function topicsPort(
+  services: () => Services,
+  servicesIfAny: () => Services | undefined,
+  checkWritable: () => void,
+): Ports['topics'] {
+  return {
+    find: async (name, options) => services().directory.find(name, options),
+    list: (query) => services().directory.list(query),
+    suggest: (...call) => servicesIfAny()?.directory.suggest(...call),
+    create: async (...call) => {
+      checkWritable()
+      return services().directory.create(...call)
+    },
+    alter: async (...call) => services().directory.alter(...call),
+    delete: async (...call) => services().directory.delete(...call),
+    describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
+    moveLeader: async (topic, partition, to) => services().admin.moveLeader(topic, partition, to),
+    trim: async (topic, ...request) => {
+      rejectInternalTopic(topic.name)
+      return services().clientLog.trim(topic, ...request)
+    },
+    paxos: async (topic, partition) => {
+      const { inspector, traces } = services()
+      const { group } = topic.partitions[partition]!
+      const [state, past] = await Promise.all([inspector.partition(topic, partition), traces.past(group)])
+      return { ...state, ...past }
+    },
+    trace: (topic, partition, slot) => services().traces.watch(topic.partitions[partition]!.group, slot),
   }
 }
 
