@@ -222,7 +222,7 @@ class Broker implements RunningBroker {
     this.#logger.info({}, 'The broker is shutting down.')
     this.#secrets.stop()
     await this.#composition.leave()
-    await this.#gateway.close({ drainMs: 1_000 })
+    await this.#gateway.close({ drainMs: 1_000, writesMs: 3_000 })
     await this.#composition.stop()
     await this.#management.close()
     this.#logger.info({}, 'The broker has stopped.')

@@ -203,7 +203,7 @@ export class Composition {
     for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
 
-  /** Transfers all leaderships, and keeps serving requests until the new leaders are in place. */
+  /** Finishes the accepted appends, transfers all leaderships, and keeps serving requests until the new leaders are in place. */
   async leave(): Promise<void> {
     const { heartbeats, registry } = this.engine
     if (this.#control !== undefined && !this.#isStopped) {
@@ -211,7 +211,7 @@ export class Composition {
       // The last broker of a cluster can append only as long as it leads.
       await this.engine.audit.flush()
       heartbeats.drain()
-      await handOverAll(this.engine)
+      await handOverAll(this.engine, { isStopping: true })
       registry.resignAll()
       await sleep(this.engine.clock, DRAIN_MS)
     }

@@ -199,15 +199,30 @@ export class Gateway {
     return { port: this.#listener.port }
   }
 
-  /** Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. */
-  async close({ drainMs }: { readonly drainMs: number }): Promise<void> {
+  /**
+   * Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. While writes are
+   * among them, it waits up to `writesMs`, because their clients would not know whether they were stored.
+   */
+  async close({
+    drainMs,
+    writesMs = drainMs,
+  }: {
+    readonly drainMs: number
+    readonly writesMs?: number
+  }): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
     const closed = this.#listener.close()
-    const idleCheck = setInterval(() => this.#server.closeIdleConnections(), IDLE_CHECK_MS)
-    const cutOff = setTimeout(() => this.#server.closeAllConnections(), drainMs)
+    let isDraining = true
+    const idleCheck = setInterval(() => {
+      if (isDraining || this.#connections.hasPendingWrite) this.#server.closeIdleConnections()
+      else this.#server.closeAllConnections()
+    }, IDLE_CHECK_MS)
+    const drained = setTimeout(() => (isDraining = false), drainMs)
+    const cutOff = setTimeout(() => this.#server.closeAllConnections(), writesMs)
     await Promise.all([closed, this.#subscribe.subscribers.closeAll()])
     clearInterval(idleCheck)
+    clearTimeout(drained)
     clearTimeout(cutOff)
     clearInterval(this.#sweep)
     this.#longRequests.close()

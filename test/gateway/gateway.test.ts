@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { WebSocket } from 'ws'
 
 import { Gateway } from '../../src/gateway/gateway.ts'
 import { eventually } from '../support/eventually.ts'
-import { fakePorts } from './fakes.ts'
+import { fakePorts, gate } from './fakes.ts'
 import { answerTo, openGateway, openWithTopic, rawConnection } from './support/open-gateway.ts'
+import { SessionClient } from './ws/session-client.ts'
 
 /** Limits small enough to be reached within a test. */
 const QUICK = {
@@ -269,6 +271,31 @@ test('closing finishes running requests, fails readiness, and leaves nothing ope
   store?.()
   assert.equal((await producing).status, 201)
   await closing
+})
+
+test('closing waits longer for writes than for other requests, and rejects new produce frames meanwhile', async (t) => {
+  const { gateway, ports, port, call } = await openWithTopic(t)
+  const { held, release } = gate()
+  ports.log.beforeAppend = () => held
+  const stalled = await rawConnection(t, port)
+  stalled.socket.write('GET /livez HTTP/1.1\r\n')
+  const session = new SessionClient(new WebSocket(`ws://127.0.0.1:${port}/v1/ws`))
+  await session.next('welcome')
+  const produce = (id: string) => session.send({ type: 'produce', id, topic: 't', records: [{ text: id }] })
+  produce('accepted')
+  const producing = call('POST', '/v1/topics/t/records', { body: 'x' })
+  await eventually(() => assert.equal(ports.log.appends.length, 2))
+  const closing = gateway.close({ drainMs: 0, writesMs: 600_000 })
+  // The session would be closed a second after `goaway`.
+  await eventually(() => {
+    produce(`late ${Math.random()}`)
+    assert.equal(session.of('error')[0]?.problem.code, 'draining')
+  })
+  release()
+  assert.equal((await producing).status, 201)
+  await session.next('produced', ({ id }) => id === 'accepted')
+  assert.equal(await session.closed, 1001)
+  await Promise.all([closing, stalled.closed])
 })
 
 test('closing aborts requests after the drain time', async (t) => {

@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
+import { Partition } from '../../partition/log/partition.ts'
 import type { Engine } from '../engine.ts'
 
 /** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */
@@ -9,6 +10,8 @@ const CONCURRENT_MAX = 64
  * leaders then resign, and their groups hold elections (docs/protocol.md#leader-transfer).
  */
 const BUDGET_MS = 5_000
+/** The part of that time in which a stopping broker waits for the appends that it has accepted. */
+const APPENDS_MS = 2_000
 /** An aborted transfer raises no event, so it is polled for. */
 const POLL_MS = 50
 
@@ -18,14 +21,23 @@ type Led = ReturnType<Engine['registry']['led']>[number]
 /**
  * Transfers all leaderships of this broker evenly to in-sync replicas, before a shutdown or while the disk is full.
  * Groups without an eligible target are skipped, so that a shutdown of the whole cluster does not wait.
+ *
+ * A stopping broker first finishes the appends of each partition. A transfer waits only briefly for a slow disk, and a leader
+ * that resigns may never learn their outcome.
  */
-export async function handOverAll(parts: HandOverParts): Promise<void> {
+export async function handOverAll(parts: HandOverParts, { isStopping = false } = {}): Promise<void> {
   const waiting = parts.registry.led()[Symbol.iterator]()
   const given = new Map<BrokerId, number>()
-  const untilMs = parts.loop.clock.nowMs() + BUDGET_MS
+  const { clock } = parts.loop
+  const startMs = clock.nowMs()
   const work = async (): Promise<void> => {
     // The workers share one iterator, so each group is taken once.
-    for (const replica of waiting) await handOver(parts, replica, given, untilMs)
+    for (const replica of waiting) {
+      const partition = isStopping ? parts.registry.get(replica.group, Partition) : undefined
+      const finished = partition?.appends.close(clock, startMs + APPENDS_MS - clock.nowMs())
+      if (finished !== undefined) await finished
+      await handOver(parts, replica, given, startMs + BUDGET_MS)
+    }
   }
   await Promise.all(Array.from({ length: CONCURRENT_MAX }, work))
 }

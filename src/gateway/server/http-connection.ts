@@ -91,6 +91,13 @@ export class ConnectionTracker {
     return [...(this.#connections.get(socket)?.pending ?? [])]
   }
 
+  /** Whether a request that may change something still waits for its response. */
+  get hasPendingWrite(): boolean {
+    for (const { pending } of this.#connections.values())
+      for (const { req } of pending) if (req.method !== 'GET' && req.method !== 'HEAD') return true
+    return false
+  }
+
   /** Closes stalled connections. A response that has nothing to send, such as a long poll, is not stalled. */
   sweep(): void {
     const nowMs = performance.now()

@@ -22,6 +22,7 @@ import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import { RateHistory } from './rate-history.ts'
 import type { ReadLimits, ReadAhead } from './read-ahead.ts'
 import { Replica } from '../replica/replica.ts'
+import { RunningAppends } from './running-appends.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Trimming } from './trimming.ts'
@@ -52,6 +53,7 @@ export const READERS_MAX = 100_000
 export class Partition implements HostedGroup {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
+  readonly appends = new RunningAppends()
   readonly #machine: RecordMachine
   /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
   readonly #shared: RecordResources & Pick<GroupStart, 'host'>
@@ -134,19 +136,24 @@ export class Partition implements HostedGroup {
     this.#trimming.checkRoom()
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: peekBatch(body).recordCount, body, timeoutMs }
-    if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
-    const { clock } = this.#shared.host.loop
-    const deadlineMs = clock.nowMs() + timeoutMs
-    this.#allInSyncAcks.reserve()
+    this.appends.enter()
     try {
-      const { result, slot: at } = await this.replica.propose(proposal)
-      const outcome = outcomeOf(result)
-      const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
-      this.#checkAllAcks()
-      await isOnAll
-      return outcome
+      if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
+      const { clock } = this.#shared.host.loop
+      const deadlineMs = clock.nowMs() + timeoutMs
+      this.#allInSyncAcks.reserve()
+      try {
+        const { result, slot: at } = await this.replica.propose(proposal)
+        const outcome = outcomeOf(result)
+        const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
+        this.#checkAllAcks()
+        await isOnAll
+        return outcome
+      } finally {
+        this.#allInSyncAcks.release()
+      }
     } finally {
-      this.#allInSyncAcks.release()
+      this.appends.leave()
     }
   }
 

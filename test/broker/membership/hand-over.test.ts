@@ -71,6 +71,46 @@ test('no request fails while the brokers stop and start one after the other', as
   assert.ok(longestMs <= 250, `The longest request took ${longestMs} ms.`)
 })
 
+/** Pauses the disks at these positions, of which 0 is the leader, and starts an append at the last broker. */
+async function appendOnSlowDisks(
+  cluster: TestCluster,
+  positions: readonly number[],
+  acks: 'majority' | 'all',
+) {
+  const topic = await cluster.topic()
+  const leader = cluster.leaderOf(topic)
+  const brokers = [leader, ...cluster.others(leader)]
+  const journals = positions.map((position) => cluster.disk(brokers[position]!).journal)
+  for (const journal of journals) journal.pause()
+  const appended = cluster.append(brokers.at(-1)!, topic, 'slow', { acks })
+  appended.catch(() => {})
+  await cluster.pass(10)
+  return { leader, appended, resume: () => journals.forEach((journal) => journal.resume()) }
+}
+
+for (const { name, size, slow, acks, slowMs } of [
+  { name: 'a majority of the disks is slow', size: 3, slow: [0, 1], acks: 'majority', slowMs: 1_500 },
+  { name: 'acks=all waits for its own disk', size: 3, slow: [0], acks: 'all', slowMs: 500 },
+  { name: 'acks=all waits for a follower', size: 3, slow: [1], acks: 'all', slowMs: 500 },
+  { name: 'it is alone, and its disk is slow', size: 1, slow: [0], acks: 'majority', slowMs: 500 },
+] as const)
+  test(`a stopping leader finishes an accepted append if ${name}`, async (t) => {
+    const cluster = await TestCluster.start(t, { size })
+    const { leader, appended, resume } = await appendOnSlowDisks(cluster, slow, acks)
+    cluster.clock.later(resume, slowMs)
+    await cluster.stop(leader)
+    assert.equal((await cluster.finish(appended)).baseOffset, 0)
+  })
+
+test('a stopping leader waits only for a limited time for an append that cannot finish', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const { leader, appended } = await appendOnSlowDisks(cluster, [1, 2], 'majority')
+  const startMs = cluster.clock.nowMs()
+  await cluster.stop(leader)
+  assert.ok(cluster.clock.nowMs() - startMs < 5_500, `It took ${cluster.clock.nowMs() - startMs} ms.`)
+  await cluster.refused(appended, 'outcome-unknown')
+})
+
 test('a shutdown of the whole cluster does not wait for leader transfers', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)

@@ -1,4 +1,5 @@
 import { SynodError } from '../../../errors.ts'
+import { draining } from '../../problem.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { PlacedDraft, ProduceParts } from '../../records/append.ts'
 import { findTopicFor, storeBatch } from '../../records/store-batch.ts'
@@ -33,6 +34,7 @@ export class SessionProduces {
   readonly #lookups = new Map<string, Promise<unknown>>()
   #count = 0
   #isFenced = false
+  #whenFinished: (() => void) | undefined
 
   constructor(options: SessionProducesOptions) {
     this.#options = options
@@ -47,10 +49,17 @@ export class SessionProduces {
     return this.#isFenced
   }
 
+  /** Rejects further produces, and calls back once the pending ones have their responses. */
+  finish(onFinished: () => void): void {
+    this.#whenFinished = onFinished
+    if (this.isIdle) onFinished()
+  }
+
   async store(frame: ClientFrameOf<'produce'>, data: Buffer, context: RequestContext): Promise<void> {
     const { id, topic, producer } = frame
     const { parts, codec, connection, sendError } = this.#options
     const { admission } = parts.produce
+    if (this.#whenFinished !== undefined) return sendError(draining(), { id }, false)
     if (this.#count === PRODUCES_MAX || !parts.budget.take(data.length)) {
       sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id }, false)
       return
@@ -75,8 +84,13 @@ export class SessionProduces {
       this.#count--
       leave?.()
       parts.budget.give(data.length)
-      if (this.#count === 0) this.#options.onIdle()
+      if (this.#count === 0) this.#becameIdle()
     }
+  }
+
+  #becameIdle(): void {
+    this.#options.onIdle()
+    this.#whenFinished?.()
   }
 
   /**

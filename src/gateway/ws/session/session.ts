@@ -130,7 +130,8 @@ export class Session implements ServedSocket {
 
   close(code: number, reason: string): void {
     this.#subscriptions.stopAll()
-    this.#connection.close(code, reason)
+    if (code === CLOSE_CODE.GOING_AWAY) this.#produces.finish(() => this.#connection.close(code, reason))
+    else this.#connection.close(code, reason)
   }
 
   terminate(): void {
