@@ -33,10 +33,11 @@ export function Drawing(props: DrawingProps) {
       <Backdrop {...props} />
       <Items {...props} />
       <g class="labels" aria-hidden="true">
-        {layout.labels.map(({ x, y, width: room, text, style, item }) => (
+        {layout.labels.map(({ x, y, width: room, anchor, text, style, item }) => (
           <text
             class={`${style}-label${item && item.toMs > replay.atMs ? ' future' : ''}`}
-            x={style === 'title' || style === 'detail' ? x : x + room / 2}
+            text-anchor={anchor}
+            x={anchor === 'start' ? x : x + (anchor === 'end' ? room : room / 2)}
             y={y + 11}
           >
             {text}
@@ -77,8 +78,8 @@ function Backdrop({ layout, hue }: DrawingProps) {
 
 /** Only one item is a tab stop. The arrow keys reach the others. */
 function Items({ layout: { shapes, isVertical }, replay, hue, explained, point }: DrawingProps) {
-  // Marks are drawn last, on top of the writes that begin with them.
-  const layers = [['sync'], ['arrow'], ['note', 'up', 'milestone', 'down']].flatMap((kinds) =>
+  // An arrow passes behind the writes of the lanes that it crosses, and marks are on top.
+  const layers = [['arrow'], ['sync'], ['note', 'up', 'milestone', 'down']].flatMap((kinds) =>
     shapes.flatMap((shape, index) => (kinds.includes(shape.item.kind) ? [{ shape, index }] : [])),
   )
   const moveFocus = (event: KeyboardEvent & { currentTarget: Element }, index: number): void => {

@@ -8,11 +8,16 @@ export interface Box extends Point {
   readonly height: number
 }
 
+/** Room for a label. The text is usually narrower, and `anchor` says which side of the room it keeps to. */
+export interface Place extends Box {
+  readonly anchor?: 'start' | 'middle' | 'end'
+}
+
 export type Line = readonly [Point, Point]
 
 export const LINE_HEIGHT = 14
 /** A line that is closer than this to a label could be mistaken for the one that it names. */
-const NEAR = 14
+const NEAR = 18
 
 /** An estimate for 12 px type that is generous enough for the usual system fonts. */
 export function textWidth(text: string, isBold = false): number {
@@ -48,17 +53,17 @@ export function pointOn([a, b]: Line, part: number): Point {
   return { x: a.x + (b.x - a.x) * part, y: a.y + (b.y - a.y) * part }
 }
 
-function crosses(line: Line, box: Box): boolean {
-  if (!overlaps(boxAround(line, 0.5), box)) return false
-  const [a, b] = line
-  const sides = [box.x, box.x + box.width].flatMap((x) =>
-    [box.y, box.y + box.height].map((y) => Math.sign((b.x - a.x) * (y - a.y) - (b.y - a.y) * (x - a.x))),
-  )
-  return sides.some((side) => side !== sides[0])
+function crosses([a, b]: Line, { x, y, width, height }: Box): boolean {
+  if (Math.max(a.x, b.x) < x || Math.min(a.x, b.x) > x + width) return false
+  if (Math.max(a.y, b.y) < y || Math.min(a.y, b.y) > y + height) return false
+  // Measured at a right angle to the line, the middle of the box is within half the box's extent.
+  const [dx, dy] = [b.x - a.x, b.y - a.y]
+  const offset = dx * (y + height / 2 - a.y) - dy * (x + width / 2 - a.x)
+  return 2 * Math.abs(offset) <= Math.abs(dx) * height + Math.abs(dy) * width
 }
 
 /** Places for a label that touch a line without covering it, the best ones first. */
-export function placesBeside(line: Line, width: number): Box[] {
+export function placesBeside(line: Line, width: number): Place[] {
   const [a, b] = line
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1
   const normal = { x: (a.y - b.y) / length, y: (b.x - a.x) / length }
@@ -72,6 +77,7 @@ export function placesBeside(line: Line, width: number): Box[] {
       y: y - (isSteep ? 0 : (side * distance) / Math.abs(normal.y || 1)) - LINE_HEIGHT / 2,
       width,
       height: LINE_HEIGHT,
+      anchor: !isSteep ? 'middle' : side > 0 ? 'start' : 'end',
     }))
   })
 }
@@ -92,16 +98,18 @@ export class LabelSpace {
    * Takes the earliest of the places that the fewest lines cross, at most `crossingsMax`. Among those, it prefers one
    * that is near few lines, so that the reader sees which line the label belongs to.
    */
-  take(places: readonly Box[], crossingsMax: number): Box | undefined {
+  take(places: readonly Place[], crossingsMax: number): Place | undefined {
     const reach = boundsOf(places.map((place) => grown(place, NEAR)))
     const solids = this.#solids.filter((solid) => overlaps(solid, reach))
     const lines = this.#lines.filter((line) => crosses(line, reach))
-    let best: Box | undefined
+    let best: Place | undefined
     let lowestCost = Infinity
     for (const place of places) {
       if (!this.#isInside(place) || solids.some((solid) => overlaps(solid, place))) continue
       const crossings = lines.filter((line) => crosses(line, place)).length
-      const cost = crossings * 100 + lines.filter((line) => crosses(line, grown(place, NEAR))).length
+      const near = (margin: number): number =>
+        lines.filter((line) => crosses(line, grown(place, margin))).length
+      const cost = crossings * 100 + near(NEAR / 2) + near(NEAR)
       if (crossings <= crossingsMax && cost < lowestCost) [best, lowestCost] = [place, cost]
     }
     if (best !== undefined) this.#solids.push(grown(best, 3))

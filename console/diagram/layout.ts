@@ -7,12 +7,13 @@ import {
   textWidth,
   type Box,
   type Line,
+  type Place,
   type Point,
 } from './labels.ts'
 import type { Arrow, Item, LaneSpan, Scene } from './scene.ts'
 import { timeScale, type TimeScale } from './time-scale.ts'
 
-export interface Label extends Box {
+export interface Label extends Place {
   readonly text: string
   readonly style: 'title' | 'detail' | 'time' | 'message' | 'mark' | 'trouble'
   readonly item?: Item
@@ -48,6 +49,8 @@ const VERTICAL_BELOW = 560
 const HEAD_SIZE = 36
 export const SYNC_THICKNESS = 14
 const MARGIN = 24
+/** Room for the label of the last arrow. */
+const END_MARGIN = 44
 
 /** Turns positions along the time axis and across the lanes into points. */
 class Grid {
@@ -57,9 +60,9 @@ class Grid {
   /** Where the area of the lanes begins and ends, across them. */
   readonly near: number
   readonly far: number
+  readonly laneGap: number
   readonly #brokers: readonly number[]
   readonly #firstLane: number
-  readonly #laneGap: number
 
   constructor(scene: Scene, width: number) {
     const gaps = Math.max(1, scene.brokers.length - 1)
@@ -68,7 +71,7 @@ class Grid {
     this.#brokers = scene.brokers
     this.near = isVertical ? 0 : 42
     this.#firstLane = isVertical ? 104 : 76
-    this.#laneGap = isVertical ? (width - 104 - 30) / gaps : Math.max(52, Math.min(88, 260 / gaps))
+    this.laneGap = isVertical ? (width - 104 - 30) / gaps : Math.max(52, Math.min(88, 260 / gaps))
     this.far = isVertical ? width : this.across(scene.brokers.at(-1) ?? 0) + 34
     const departures = new Set(scene.items.map((item) => item.fromMs)).size
     const room = isVertical ? 320 : width - HEAD_SIZE
@@ -78,10 +81,10 @@ class Grid {
         ...phase,
         length: isVertical ? 40 : textWidth(phase.title, true) + 14,
       })),
-      length: room - 2 * MARGIN,
+      length: room - MARGIN - END_MARGIN,
       busyLengthMin: departures * (isVertical ? 24 : 27),
     })
-    this.length = Math.max(room, Math.floor(this.scale.length + 2 * MARGIN))
+    this.length = Math.max(room, Math.floor(this.scale.length + MARGIN + END_MARGIN))
   }
 
   along(ms: number): number {
@@ -91,7 +94,7 @@ class Grid {
 
   /** `shift` moves the position by that part of the way to the next lane. */
   across(broker: number, shift = 0): number {
-    return this.#firstLane + (Math.max(0, this.#brokers.indexOf(broker)) + shift) * this.#laneGap
+    return this.#firstLane + (Math.max(0, this.#brokers.indexOf(broker)) + shift) * this.laneGap
   }
 
   point(along: number, across: number): Point {
@@ -179,8 +182,11 @@ function lineOf(item: Item, grid: Grid, splits: readonly LaneSpan[]): Line {
       broker >= Math.min(item.from, item.to) &&
       broker < Math.max(item.from, item.to),
   )
-  const stop = split ? grid.across(split.broker, 0.5) : grid.across(item.to, -0.4 * Math.sign(to - from))
-  return [line[0], pointOn(line, (stop - from - clearance) / (to - from - 2 * clearance))]
+  if (split === undefined) return [line[0], pointOn(line, 1 - (0.3 * grid.laneGap) / Math.abs(to - from))]
+  // Messages to brokers that are farther beyond the split end earlier, so that their crosses stay apart.
+  const stop = grid.across(split.broker, 0.5)
+  const along = grid.along(item.toMs) - 11 * Math.floor(Math.abs(to - stop) / grid.laneGap)
+  return [line[0], grid.point(Math.max(along, grid.along(item.fromMs)), stop)]
 }
 
 function solidOf({ item, line }: Shape): Box[] {
@@ -192,8 +198,18 @@ function box(x: number, y: number, width: number): Box {
   return { x, y, width, height: LINE_HEIGHT }
 }
 
-function label(place: Box | undefined, text: string, style: Label['style'], item?: Item): Label[] {
-  return place === undefined ? [] : [{ ...place, text, style, ...(item && { item }) }]
+function label(place: Place | undefined, text: string, style: Label['style'], item?: Item): Label[] {
+  return place === undefined
+    ? []
+    : [
+        {
+          anchor: style === 'title' || style === 'detail' ? 'start' : 'middle',
+          ...place,
+          text,
+          style,
+          ...(item && { item }),
+        },
+      ]
 }
 
 function phaseLabels({ phases }: Scene, grid: Grid, space: LabelSpace): Label[] {
@@ -227,7 +243,7 @@ function markLabels(shapes: readonly Shape[], grid: Grid, space: LabelSpace): La
   })
 }
 
-/** A message to several brokers, or the same answer from several, is labelled once. */
+/** Equal messages that travel at about the same time are labelled once. */
 function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
   const groups: { readonly first: Arrow; readonly lines: Line[] }[] = []
   for (const { item, line } of shapes) {
@@ -236,9 +252,9 @@ function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
     if (group === undefined) groups.push({ first: item, lines: [line] })
     else group.lines.push(line)
   }
-  const placed = new Map<(typeof groups)[number], Box | undefined>()
+  const placed = new Map<(typeof groups)[number], Place | undefined>()
   // Labels that can stay clear of all lines go first, so that no other label takes their place.
-  for (const crossingsMax of [0, 2]) {
+  for (const crossingsMax of [0, 2, 5]) {
     for (const group of groups) {
       if (placed.get(group) !== undefined) continue
       const places = group.lines.flatMap((line) => placesBeside(line, textWidth(group.first.label)))
@@ -253,7 +269,7 @@ function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
 
 function isSibling(a: Arrow, b: Arrow): boolean {
   const isTogether = b.fromMs <= a.toMs + (a.toMs - a.fromMs) / 2
-  return a.label === b.label && a.isLost === b.isLost && isTogether && (a.from === b.from || a.to === b.to)
+  return a.label === b.label && a.isLost === b.isLost && isTogether
 }
 
 /** The times of phases and milestones, below the lanes. A phone has no room for these. */

@@ -3,15 +3,20 @@ import { Icon } from '../ui/icon.tsx'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { stepsOf, type Scene } from './scene.ts'
 
-/** How long one step is shown: long enough to glance at its sentence, or just long enough to follow the arrow. */
-const STEP_MS = { slow: 1100, quick: 260 }
+/** 'slow' leaves time to glance at the sentence of each step. 'quick' is just enough to follow the arrows. */
+type Pace = 'slow' | 'quick'
+
+/** More brokers take more steps for the same round, so a quick replay takes them faster. */
+function stepMs(pace: Pace, { brokers }: Scene): number {
+  return pace === 'slow' ? 1200 : 750 / Math.max(3, brokers.length)
+}
 
 export interface Replay {
   /** The moment that is shown. Infinity shows the whole scene, also when the scene changes. */
   readonly atMs: number
-  readonly pace: keyof typeof STEP_MS | undefined
+  readonly pace: Pace | undefined
   /** Shows a moment, and plays on from there if a pace is given. */
-  readonly seek: (atMs: number, pace?: keyof typeof STEP_MS) => void
+  readonly seek: (atMs: number, pace?: Pace) => void
   readonly step: (direction: 1 | -1) => void
   /** Plays or pauses. At the end, it starts over. */
   readonly toggle: () => void
@@ -26,7 +31,7 @@ export function useReplay(scene: Scene): Replay {
   const nextMs = steps.find((ms) => ms > atMs) ?? Infinity
   const seek: Replay['seek'] = (ms, newPace) => setWanted({ atMs: ms, pace: newPace })
   useEffect(() => {
-    const timer = pace && setTimeout(() => seek(nextMs, pace), STEP_MS[pace])
+    const timer = pace && setTimeout(() => seek(nextMs, pace), stepMs(pace, scene))
     return () => clearTimeout(timer)
   }, [wanted, nextMs, pace])
   return {

@@ -36,9 +36,9 @@ export function BrokerCards({ lab, hue }: Props) {
           <Card key={broker.id} {...{ broker, lab, hue, conflict }} />
         ))}
       </ul>
-      <p class="row small faint log-key">
+      <p class="row small faint log-key" hidden={lab.run.history.at(-1)?.requests.length === 0}>
         <i class="entry hue-0 chosen" /> known to be chosen <i class="entry hue-0" /> only accepted
-        <span>A record has the colour of the leader that proposed it.</span>
+        {hue(1) !== hue(2) && <span>A record has the colour of the leader that first took it.</span>}
       </p>
     </div>
   )

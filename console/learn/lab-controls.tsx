@@ -17,7 +17,7 @@ const ANSWERS = {
   stored: 'Stored',
   refused: 'Not stored: no leader',
   replaced: 'Not stored',
-  unknown: 'No answer: maybe stored',
+  unknown: 'No answer, so it cannot know',
 }
 
 export function Settings({ lesson: { adjustable = [] }, lab }: { lesson: Lesson; lab: Lab }) {

@@ -1,13 +1,10 @@
 import { majority } from '../../src/types/majority.ts'
 import { listText } from '../ui/format.ts'
-import type { Run } from './lab/run.ts'
 import { chosenIn, conflictIn, holdersOf, isUp, leadersIn, type Snapshot } from './lab/snapshot.ts'
 import type { Lesson } from './lesson.ts'
 
 const upCount = (end: Snapshot): number => end.brokers.filter(isUp).length
 const isChosen = (end: Snapshot, value: string): boolean => chosenIn(end).flat().includes(value)
-const countOf = ({ situation }: Run, kind: string): number =>
-  situation.actions.filter((action) => action.kind === kind).length
 
 const ELECT: Lesson = {
   title: 'Elect a leader',
@@ -56,7 +53,7 @@ const KILL: Lesson = {
   setting:
     'The worst moment for a crash: the message to broker 2 is lost, so only brokers 1 and 3 have **a**. The producer hears “stored”, and the leader dies before the followers know that **a** is chosen.',
   story:
-    'After a second of silence, broker 2 checks with a **pre-vote** that broker 3 misses the leader too, and runs with a higher ballot. Broker 2 has never seen **a**. But a promise also reports what is in the sender’s log, and a new leader must take that over, so **a** survives. This is no luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
+    'Brokers send each other heartbeats, which are not drawn. After a second without one, broker 2 checks with a **pre-vote** that broker 3 misses the leader too, and runs for leader with a higher ballot. Broker 2 has never seen **a**. But a promise also reports what is in the sender’s log, and a new leader must take that over, so **a** survives. This is not luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
   size: 3,
   prelude: 'lose@-1',
   script: 'propose:a@2,kill1@19',
@@ -64,14 +61,10 @@ const KILL: Lesson = {
     ask: 'Can you make **a** disappear?',
     how: 'Kill and start any brokers that you like, until there is a new leader.',
     solution: 'propose:a@2,kill1@19,kill2@1300,start1@1400',
-    feedback: (end, run) => {
+    feedback: (end) => {
       const [leader] = leadersIn(end)
-      const hasTried = countOf(run, 'kill') > 1 && end.requests[0]?.answer === 'stored'
-      return hasTried &&
-        leader?.log[0]?.value === 'a' &&
-        run.history.some(
-          (each) => each.atMs > 19 && leadersIn(each).some(({ promised }) => promised !== '1.2.2'),
-        )
+      const isNew = leader !== undefined && leader.promised !== '1.1.1' && leader.promised !== '1.2.2'
+      return isNew && end.requests[0]?.answer === 'stored' && leader.log[0]?.value === 'a'
         ? `You can’t. Broker ${leader.id} leads now, and **a** is still in slot 1. Every leader needs promises from two brokers, at most one broker lacks **a**, and so every leader hears of it.`
         : undefined
     },
@@ -81,7 +74,7 @@ const KILL: Lesson = {
 const DUEL: Lesson = {
   title: 'Two candidates at once',
   setting:
-    'The leader has died. Random delays usually let one broker go first, but this time both survivors become **candidates** at the same moment. Read their ballots from the middle: 1.2.3 is round 2, started by broker 3.',
+    'The leader has died. Random delays usually let one broker go first, but this time both survivors become **candidates** at the same moment. A ballot ends with a round and a broker: 1.2.3 is round 2, started by broker 3. The first number changes only when brokers are added or removed.',
   story:
     'Both pick round 2, so the broker’s number breaks the tie: 1.2.3 is higher than 1.2.2. Broker 3 has already promised its own ballot, and **rejects** the lower one. Broker 2 sees a higher ballot than its own, gives up, and promises. A broker never goes back on a promise, which is why it writes each one to disk before it answers.',
   size: 3,
@@ -106,7 +99,7 @@ const ONE_COPY: Lesson = {
   setting:
     'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. One of three brokers has **b**, and the producer has no answer.',
   story:
-    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That breaks no promise: **b** was only accepted, never chosen. No reader has seen it, and the producer never heard “stored”, so it knows that it must send **b** again.',
+    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. No client has read it, and the producer never heard “stored”, so it knows that it must send **b** again.',
   size: 3,
   prelude: 'propose:a@-1000,lose@-1,lose@-1',
   script: 'propose:b@2,kill1@12,start1@1295',
@@ -117,7 +110,7 @@ const ONE_COPY: Lesson = {
     solution: 'propose:b@2,kill1@12,start1@300',
     feedback: (end) =>
       isChosen(end, 'b') && end.requests[1]?.answer === 'unknown'
-        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. A producer therefore retries with an idempotency key, and Synod keeps the record once.'
+        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. So a producer sends the record again with the same idempotency key, an id by which Synod recognizes a duplicate.'
         : undefined,
   },
 }
