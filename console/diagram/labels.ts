@@ -82,6 +82,13 @@ export function placesBeside(line: Line, width: number): Place[] {
   })
 }
 
+export function placesOn(line: Line, width: number): Place[] {
+  return [0.5, 0.35, 0.65].map((part) => {
+    const { x, y } = pointOn(line, part)
+    return { x: x - width / 2, y: y - LINE_HEIGHT / 2, width, height: LINE_HEIGHT }
+  })
+}
+
 /** Hands out room for labels. A label never covers another label or a solid shape, and avoids lines where it can. */
 export class LabelSpace {
   readonly #bounds: Box

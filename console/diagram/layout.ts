@@ -1,17 +1,17 @@
+import { Grid } from './grid.ts'
 import {
   boxAround,
   LabelSpace,
   LINE_HEIGHT,
   placesBeside,
+  placesOn,
   pointOn,
   textWidth,
   type Box,
   type Line,
   type Place,
-  type Point,
 } from './labels.ts'
-import type { Arrow, Item, LaneSpan, Scene } from './scene.ts'
-import { timeScale, type TimeScale } from './time-scale.ts'
+import { groupSiblings, type Item, type LaneSpan, type Scene } from './scene.ts'
 
 export interface Label extends Place {
   readonly text: string
@@ -43,76 +43,7 @@ export interface Layout {
   readonly labels: readonly Label[]
 }
 
-/** Below this width, time runs down. */
-const VERTICAL_BELOW = 560
-/** The room that the lanes' badges take beside a horizontal diagram. */
-const HEAD_SIZE = 36
 export const SYNC_THICKNESS = 14
-const MARGIN = 24
-/** Room for the label of the last arrow. */
-const END_MARGIN = 44
-
-/** Turns positions along the time axis and across the lanes into points. */
-class Grid {
-  readonly isVertical: boolean
-  readonly scale: TimeScale
-  readonly length: number
-  /** Where the area of the lanes begins and ends, across them. */
-  readonly near: number
-  readonly far: number
-  readonly laneGap: number
-  readonly #brokers: readonly number[]
-  readonly #firstLane: number
-
-  constructor(scene: Scene, width: number) {
-    const gaps = Math.max(1, scene.brokers.length - 1)
-    const isVertical = width < VERTICAL_BELOW
-    this.isVertical = isVertical
-    this.#brokers = scene.brokers
-    this.near = isVertical ? 0 : 42
-    this.#firstLane = isVertical ? 104 : 76
-    this.laneGap = isVertical ? (width - 104 - 30) / gaps : Math.max(52, Math.min(88, 260 / gaps))
-    this.far = isVertical ? width : this.across(scene.brokers.at(-1) ?? 0) + 34
-    const departures = new Set(scene.items.map((item) => item.fromMs)).size
-    const room = isVertical ? 320 : width - HEAD_SIZE
-    this.scale = timeScale({
-      spans: [...scene.items, ...scene.phases.map(({ fromMs }) => ({ fromMs, toMs: fromMs }))],
-      minimums: scene.phases.map((phase) => ({
-        ...phase,
-        length: isVertical ? 40 : textWidth(phase.title, true) + 14,
-      })),
-      length: room - MARGIN - END_MARGIN,
-      busyLengthMin: departures * (isVertical ? 24 : 27),
-    })
-    this.length = Math.max(room, Math.floor(this.scale.length + MARGIN + END_MARGIN))
-  }
-
-  along(ms: number): number {
-    if (!Number.isFinite(ms)) return ms < 0 ? 0 : this.length
-    return MARGIN + this.scale.at(ms)
-  }
-
-  /** `shift` moves the position by that part of the way to the next lane. */
-  across(broker: number, shift = 0): number {
-    return this.#firstLane + (Math.max(0, this.#brokers.indexOf(broker)) + shift) * this.laneGap
-  }
-
-  point(along: number, across: number): Point {
-    return this.isVertical ? { x: across, y: along } : { x: along, y: across }
-  }
-
-  onLane({ broker, fromMs, toMs }: LaneSpan, shift = 0): Line {
-    const across = this.across(broker, shift)
-    return [this.point(this.along(fromMs), across), this.point(this.along(toMs), across)]
-  }
-
-  acrossLanes(along: number): Line {
-    return [
-      this.point(along, this.#firstLane - 16),
-      this.point(along, this.across(this.#brokers.at(-1) ?? 0) + 16),
-    ]
-  }
-}
 
 /** The geometry of a scene in a space that is `width` pixels wide. The result can be longer, and then scrolls. */
 export function layoutOf(scene: Scene, width: number): Layout {
@@ -151,7 +82,7 @@ export function layoutOf(scene: Scene, width: number): Layout {
       .map(({ fromMs, toMs }) =>
         boxAround([grid.point(grid.along(fromMs), grid.near), grid.point(grid.along(toMs), grid.far)], 0),
       ),
-    folds: grid.scale.folds.map((fold) => grid.acrossLanes(MARGIN + fold.at)),
+    folds: grid.scale.folds.map((fold) => grid.acrossLanes(grid.along((fold.fromMs + fold.toMs) / 2))),
     shapes,
     labels: [
       ...phaseLabels(scene, grid, space),
@@ -243,33 +174,22 @@ function markLabels(shapes: readonly Shape[], grid: Grid, space: LabelSpace): La
   })
 }
 
-/** Equal messages that travel at about the same time are labelled once. */
 function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
-  const groups: { readonly first: Arrow; readonly lines: Line[] }[] = []
-  for (const { item, line } of shapes) {
-    if (item.kind !== 'arrow') continue
-    const group = groups.findLast(({ first }) => isSibling(first, item))
-    if (group === undefined) groups.push({ first: item, lines: [line] })
-    else group.lines.push(line)
-  }
-  const placed = new Map<(typeof groups)[number], Place | undefined>()
+  const lines = new Map(shapes.map(({ item, line }) => [item, line]))
+  const labels: Label[] = []
+  let open = groupSiblings(shapes.map(({ item }) => item).filter((item) => item.kind === 'arrow'))
   // Labels that can stay clear of all lines go first, so that no other label takes their place.
   for (const crossingsMax of [0, 2, 5]) {
-    for (const group of groups) {
-      if (placed.get(group) !== undefined) continue
-      const places = group.lines.flatMap((line) => placesBeside(line, textWidth(group.first.label)))
-      placed.set(group, space.take(places, crossingsMax))
-    }
+    open = open.filter((group) => {
+      const [first] = group
+      // If a line has to cross the label, its own arrow is the one that misleads least.
+      const places = [placesOn, placesBeside].flatMap((placesOf) => group.flatMap((arrow) => placesOf(lines.get(arrow)!, textWidth(first.label))))
+      const place = space.take(places, crossingsMax)
+      labels.push(...label(place, first.label, first.isLost ? 'trouble' : 'message', first))
+      return place === undefined
+    })
   }
-  return groups.flatMap((group) => {
-    const { first } = group
-    return label(placed.get(group), first.label, first.isLost ? 'trouble' : 'message', first)
-  })
-}
-
-function isSibling(a: Arrow, b: Arrow): boolean {
-  const isTogether = b.fromMs <= a.toMs + (a.toMs - a.fromMs) / 2
-  return a.label === b.label && a.isLost === b.isLost && isTogether
+  return labels
 }
 
 /** The times of phases and milestones, below the lanes. A phone has no room for these. */

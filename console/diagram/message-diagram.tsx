@@ -63,9 +63,13 @@ function Scroller({
   children: ComponentChildren
 }) {
   const ref = useRef<HTMLDivElement>(null)
+  const wasReplaying = useRef(false)
   useEffect(() => {
     const element = ref.current
-    if (element === null || replay.atMs === Infinity) return
+    // A new scene opens at its start, but a replay is followed to its end.
+    const isFollowing = wasReplaying.current || replay.atMs !== Infinity
+    wasReplaying.current = replay.atMs !== Infinity
+    if (element === null || !isFollowing) return
     const [side, start, size] = layout.isVertical
       ? ['top', element.scrollTop, element.clientHeight]
       : ['left', element.scrollLeft, element.clientWidth]

@@ -15,16 +15,18 @@ type Start = Omit<Phase, 'toMs'>
 type Leads = readonly { readonly broker: number; readonly fromMs: number; readonly toMs: number }[]
 
 const SILENCE_MIN_MS = 100
+const CATCH_UP = new Set(['prepareRequest', 'syncRequired', 'syncRequest'])
 
 /** Divides the time into the phases of the protocol. Each lasts until the next one begins. */
 export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: number): Phase[] {
   const starts: Start[] = []
-  for (const [index, event] of events.entries()) {
+  const happenings = events.filter(({ kind }) => kind !== 'note')
+  for (const [index, event] of happenings.entries()) {
     const begun = phaseBegunBy(event, leads)
     if (begun === undefined || event.atMs >= toMs) continue
     const [title, detail] = begun
     // A leader that is cut off does not stop, so only the pause before the pre-vote shows the silence.
-    const pauseFromMs = events[index - 1]?.atMs ?? event.atMs
+    const pauseFromMs = happenings[index - 1]?.atMs ?? event.atMs
     if (
       title === 'Pre-vote' &&
       event.atMs - pauseFromMs > SILENCE_MIN_MS &&
@@ -66,9 +68,7 @@ function phaseBegunBy(event: DiagramEvent, leads: Leads): [Title, string] | unde
       if (event.kind === 'received') return undefined
       if (event.message === 'preVote') return ['Pre-vote', 'not binding']
       if (event.message === 'prepare' && isLeading) return ['Synchronize', 'equal logs']
-      return event.message === 'syncRequired' || event.message === 'syncRequest'
-        ? ['Synchronize', 'equal logs']
-        : undefined
+      return CATCH_UP.has(event.message) ? ['Synchronize', 'equal logs'] : undefined
     default:
       return undefined
   }

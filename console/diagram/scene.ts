@@ -223,3 +223,20 @@ export function itemsAt({ items }: Scene, atMs: number): Item[] {
   const cause = ending.find((item) => item.kind === 'arrow') ?? ending.find((item) => item.kind === 'sync')
   return ending.filter((item) => item === cause || (item.kind !== 'arrow' && item.kind !== 'sync'))
 }
+
+/** Equal messages that travel at about the same time share one label. */
+export function groupSiblings(arrows: readonly Arrow[]): [Arrow, ...Arrow[]][] {
+  const groups: [Arrow, ...Arrow[]][] = []
+  for (const arrow of arrows) {
+    const group = groups.findLast(([first]) => isSibling(first, arrow))
+    if (group === undefined) groups.push([arrow])
+    else group.push(arrow)
+  }
+  return groups
+}
+
+function isSibling(a: Arrow, b: Arrow): boolean {
+  const isTogether = b.fromMs <= a.toMs + (a.toMs - a.fromMs) / 2
+  return a.label === b.label && a.isLost === b.isLost && isTogether
+}
+

@@ -7,16 +7,11 @@ const IDLE_MAX_MS = 20
 /** A single write or message is folded if it takes longer than this. */
 const BUSY_MAX_MS = 250
 
-export interface Fold extends Span {
-  /** The position of its middle. */
-  readonly at: number
-}
-
 export interface TimeScale {
   /** The position of a time, from 0 to `length`. It never decreases. */
   readonly at: (ms: number) => number
   readonly length: number
-  readonly folds: readonly Fold[]
+  readonly folds: readonly Span[]
 }
 
 export interface ScaleRequest {
@@ -24,7 +19,7 @@ export interface ScaleRequest {
   readonly spans: readonly Span[]
   /** Stretches that need room for a title. They must not overlap, and their ends must be ends of `spans`. */
   readonly minimums: readonly (Span & { readonly length: number })[]
-  /** The length to fill. The scale is longer only if the activity would get less than `busyLengthMin`. */
+  /** The length to fill. The scale is longer only if the activity would get much less than `busyLengthMin`. */
   readonly length: number
   readonly busyLengthMin: number
 }
@@ -51,7 +46,9 @@ export function timeScale({ spans, minimums, length, busyLengthMin }: ScaleReque
     }
     return lengths
   }
-  let [low, high] = [Math.max(1, busyLengthMin), Math.max(busyLengthMin, length)]
+  // A scene that almost fits is squeezed a little, because scrolling by a few pixels is a nuisance.
+  const squeezed = busyLengthMin * 0.8
+  let [low, high] = [Math.max(1, sum(lengthsFor(squeezed)) <= length ? squeezed : busyLengthMin), Math.max(busyLengthMin, length)]
   while (high - low > 0.5) {
     const middle = (low + high) / 2
     if (sum(lengthsFor(middle)) > length) high = middle
@@ -67,9 +64,7 @@ export function timeScale({ spans, minimums, length, busyLengthMin }: ScaleReque
     const part = Math.max(0, (ms - gap.fromMs) / (gap.toMs - gap.fromMs))
     return positions[index]! + part * (positions[index + 1]! - positions[index]!)
   }
-  const folds = gaps
-    .filter((gap) => gap.isFolded)
-    .map(({ fromMs, toMs }) => ({ fromMs, toMs, at: at((fromMs + toMs) / 2) }))
+  const folds = gaps.filter((gap) => gap.isFolded)
   return { at, length: positions.at(-1)!, folds }
 }
 

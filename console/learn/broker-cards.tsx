@@ -26,8 +26,8 @@ export function BrokerCards({ lab, hue }: Props) {
         <p class="note trouble conflict" role="alert">
           <b>
             Slot {conflict} has two chosen records: {listText(chosenIn(now)[conflict - 1]!)}.
-          </b>
-          The brokers disagree about the past, and nothing can repair that.
+          </b>{' '}
+          Nothing can repair that.
           {now.brokers.some(({ role }) => role === 'halted') && ' A broker that notices it halts.'}
         </p>
       )}

@@ -66,10 +66,7 @@ export function Producer({ lab: { now, act } }: { lab: Lab }) {
         <h3>Producer</h3>
         {value !== undefined &&
           (leaders.length > 1 ? leaders : [undefined]).map((broker) => (
-            <Button
-              look="primary small"
-              onClick={() => act({ kind: 'propose', value, ...(broker && { broker }) })}
-            >
+            <Button look="small" onClick={() => act({ kind: 'propose', value, ...(broker && { broker }) })}>
               Send {broker ? `${value} to broker ${broker}` : `record ${value}`}
             </Button>
           ))}

@@ -96,7 +96,10 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
           <h2>{lesson.title}</h2>
           <Prose text={lesson.setting} />
         </div>
-        <Prose text={lesson.story} />
+        <div>
+          {lab.isChanged && lesson.script !== '' && <p class="small faint">Before your changes:</p>}
+          <Prose text={lesson.story} />
+        </div>
         <Question lesson={lesson} lab={lab} index={index} />
       </div>
       <div class="lab">

@@ -9,13 +9,13 @@ const isChosen = (end: Snapshot, value: string): boolean => chosenIn(end).flat()
 const ELECT: Lesson = {
   title: 'Elect a leader',
   setting:
-    'Three servers, called **brokers**, must keep the same list of records, the **log**, even if one of them crashes. So they let one broker at a time decide the order: the **leader**.',
+    'Three servers, called **brokers**, must keep the same list of records, the **log**, even if one of them crashes. So they let one broker at a time decide the order: the **leader**. Each line in the diagram is a broker. Press Replay to go through it step by step.',
   story:
-    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**. The others answer with a **promise** to ignore all lower ballots from now on. With its own promise and that of broker 2, it has a **majority**, more than half of all brokers, and leads without waiting for broker 3. Then it **synchronizes** its **followers**: it makes their logs equal to its own.',
+    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**. The others answer with a **promise** to ignore all lower ballots, so that no earlier attempt can interfere. With its own promise and that of broker 2, it has a **majority**, more than half of all brokers, and leads without waiting for broker 3. Then it **synchronizes** its **followers**: it makes their logs equal to its own.',
   size: 3,
   script: '',
   question: {
-    ask: 'Can the last broker that is left lead on its own?',
+    ask: 'Can the last broker lead on its own?',
     how: 'Kill the leader and watch. Then kill the next leader.',
     solution: 'kill1@100,kill2@1400',
     feedback: (end) =>
@@ -138,17 +138,17 @@ const SPLIT: Lesson = {
 const AWAY: Lesson = {
   title: 'A broker that was away',
   setting:
-    'Broker 2 has been down for a while. The other two are a majority, and have chosen **a** and **b** without it.',
+    'Broker 2 has been down for a while. The other two are a majority, and have chosen **a**, **b** and **c** without it.',
   story:
-    'Record **c** is chosen without broker 2 as well. Then it starts, and its promise shows the leader an empty log. The leader sends **catch up**, and broker 2 **fetches** what it missed. That needs no vote, because chosen entries never change. After a second prepare and promise, it is synchronized and counts towards the majority again.',
+    'Broker 2 starts and asks for a prepare. Its promise shows the leader an empty log. The leader sends **catch up**, and broker 2 **fetches** what it missed. That needs no vote, because chosen records never change. After a second prepare and promise, it is synchronized and counts towards the majority again.',
   size: 3,
-  prelude: 'kill2@-3000,propose:a@-2000,propose:b@-1500',
-  script: 'propose:c@2,start2@300',
+  prelude: 'kill2@-3000,propose:a@-2000,propose:b@-1500,propose:c@-1000',
+  script: 'start2@300',
   question: {
     ask: 'Can a broker with an empty log wipe out the others’ records?',
     how: 'Rewind to before broker 2 returns. Kill broker 1, and only then start broker 2.',
     rewindToMs: 100,
-    solution: 'propose:c@2,kill1@100,start2@200',
+    solution: 'kill1@100,start2@200',
     feedback: (end, { history }) => {
       const [leader] = leadersIn(end)
       const wasAtRisk = history.some(

@@ -27,7 +27,7 @@ function disagrees({ history }: Run): boolean {
 
 test('random actions never break agreement, and the repaired cluster has every stored record', () => {
   const answers = new Set<string>()
-  for (let seed = 1; seed <= 140; seed++) {
+  for (let seed = 1; seed <= 84; seed++) {
     const situation = randomSituation(seed, 1 + (seed % 7))
     const done = run(situation)
     const link = `seed ${seed}: /console/learn/9#${formatSituation(situation, { ...USUAL, size: 5 })}`

@@ -54,6 +54,7 @@ test('lesson 1: two promises make a leader, and the last broker does not lead', 
   shows('1>2 prepare', '2>1 promise', '1 leads', '3>1 promise', '1>2 synchronize')
   assert.deepEqual(cards, ['leader 1.1.1', 'follower 1.1.1', 'follower 1.1.1'])
   assert.deepEqual(solved(1).cards, ['down 1.1.1', 'down 1.2.2', 'follower 1.2.2'])
+  solved(1).shows('1 down', '2 leads', '2 down', '3 no majority')
   assert.equal(open(1, 'kill1@100').feedback, undefined)
   assert.match(open(1, 'kill2@100,kill3@160').feedback!, /^No\./)
 })
@@ -119,7 +120,6 @@ test('lesson 6: of two leaders, only the one with a majority gets a record chose
 test('lesson 7: a returning broker fetches what it missed, and erases nothing', () => {
   const { shows, cards } = open(7)
   shows(
-    '1 c chosen',
     '2 starts',
     '2>1 promise',
     '1>2 catch up',
@@ -130,8 +130,8 @@ test('lesson 7: a returning broker fetches what it missed, and erases nothing', 
   )
   assert.deepEqual(cards, ['leader 1.1.1 ABC', 'follower 1.1.1 ABC', 'follower 1.1.1 ABC'])
   assert.deepEqual(solved(7).cards, ['down 1.1.1 ABC', 'follower 1.2.3 ABC', 'leader 1.2.3 ABC'])
-  assert.match(open(7, 'propose:c@2,kill1@100,start2@160').feedback!, /^No\./)
-  assert.equal(open(7, 'propose:c@2,start2@300,kill1@500').feedback, undefined)
+  assert.match(open(7, 'kill1@100,start2@160').feedback!, /^No\./)
+  assert.equal(open(7, 'start2@300,kill1@500').feedback, undefined)
 })
 
 test('lesson 8: with half as a quorum, slot 2 gets two records; with a majority it gets none', () => {

@@ -22,6 +22,8 @@ class HalfQuorumPaxos extends Paxos {
   }
 }
 
+export const RULES = { majority: new Rules(), half: new HalfQuorumRules() }
+
 /** FNV-1a. Browsers have no crc32, and the core only needs all replicas to use the same function. */
 export function checksum(data: Uint8Array, seed: number): number {
   return data.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), seed ^ 0x811c9dc5) >>> 0
@@ -41,6 +43,8 @@ export interface Process {
   waiting: Extract<Effect, { kind: 'send' | 'serve' }>[]
   /** When the disk will have finished the writes that it was given. */
   diskFreeAtMs: number
+  /** The failure detector hears too few brokers for a quorum. */
+  isOutnumbered: boolean
 }
 
 /** A simulated broker: a disk, and a process while it runs. */
@@ -89,7 +93,7 @@ export class Broker {
       this.state.configuration.voters.map((voter) => voter.broker),
       nowMs,
     )
-    this.process = { paxos, detector, durable: 0, waiting: [], diskFreeAtMs: -Infinity }
+    this.process = { paxos, detector, durable: 0, waiting: [], diskFreeAtMs: -Infinity, isOutnumbered: false }
     this.hasHalted = false
   }
 

@@ -7,8 +7,8 @@ import { brokerId } from '../../../src/types/ids.ts'
 import { InvariantError } from '../../../src/types/invariant.ts'
 import type { DiagramEvent } from '../../diagram/events.ts'
 import type { Deed, Situation } from './actions.ts'
-import { Broker, checksum, replicaOf, type Persist, type Process } from './broker.ts'
-import { erasureNote } from './notes.ts'
+import { Broker, checksum, replicaOf, RULES, type Persist, type Process } from './broker.ts'
+import { erasureNote, outnumberedNote } from './notes.ts'
 import { Producer, valueOf } from './producer.ts'
 
 const LINK_MS = 4
@@ -136,8 +136,15 @@ export class Cluster {
       }
     }
     for (const broker of this.brokers) {
-      const detector = broker.process?.detector
-      if (detector?.tick(this.#clockMs)) this.#step(broker, { kind: 'links', links: detector.view })
+      const { process } = broker
+      if (!process?.detector.tick(this.#clockMs)) continue
+      const links = process.detector.view
+      const heard = [...links.peers.values()].filter(({ alive }) => alive).length + 1
+      const wasOutnumbered = process.isOutnumbered
+      process.isOutnumbered = heard < RULES[this.#options.quorum].quorum(this.brokers.length)
+      if (process.isOutnumbered && !wasOutnumbered && process.paxos.role !== 'leader')
+        this.events.push(outnumberedNote(broker.id, this.nowMs))
+      this.#step(broker, { kind: 'links', links })
     }
   }
 

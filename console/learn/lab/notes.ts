@@ -63,3 +63,8 @@ export function erasureNote(broker: number, values: readonly string[], atMs: num
     sentence,
   }
 }
+
+export function outnumberedNote(broker: number, atMs: number): Note {
+  const sentence = `Broker ${broker} hears too few brokers for a majority, so it does not run for leader. It waits.`
+  return { kind: 'note', atMs, broker, label: 'no majority', sentence }
+}

@@ -14,7 +14,7 @@ export interface LogCell {
 export interface BrokerState {
   readonly id: number
   readonly role: 'leader' | 'candidate' | 'follower' | 'down' | 'halted'
-  /** The leader that it follows, if it knows one. */
+  /** The leader that it follows, if it knows one and hears a majority. */
   readonly leader: number | undefined
   /** The promise and the log are those on its disk. */
   readonly promised: string
@@ -39,7 +39,7 @@ function stateOf({ id, process, hasHalted, state, log, chosen, isSlow }: Broker)
   return {
     id,
     role: role === 'retired' ? 'follower' : role,
-    leader: process?.paxos.leader,
+    leader: process?.isOutnumbered ? undefined : process?.paxos.leader,
     promised: formatBallot(state.promised),
     log: log.map((entry, index) => ({
       value: valueOf(entry),
