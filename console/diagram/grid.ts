@@ -41,7 +41,7 @@ export class Grid {
         length: isVertical ? 40 : widthOfPhase(phase, scene),
       })),
       length: room - MARGIN - END_MARGIN,
-      busyLengthMin: departures * 24,
+      busyLengthMin: departures * (isVertical ? 28 : 24),
     })
     this.length = Math.max(room, Math.floor(this.scale.length + MARGIN + END_MARGIN))
   }
@@ -81,4 +81,3 @@ function widthOfPhase({ title, fromMs, toMs }: Phase, { items }: Scene): number 
   const labels = groupSiblings(arrows).reduce((sum, [first]) => sum + textWidth(first.label), 0)
   return Math.max(textWidth(title, true) + 14, labels * 0.9)
 }
-

@@ -83,10 +83,12 @@ export function placesBeside(line: Line, width: number): Place[] {
 }
 
 export function placesOn(line: Line, width: number): Place[] {
-  return [0.5, 0.35, 0.65].map((part) => {
-    const { x, y } = pointOn(line, part)
-    return { x: x - width / 2, y: y - LINE_HEIGHT / 2, width, height: LINE_HEIGHT }
-  })
+  return [0.5, 0.25, 0.75, 0.1, 0.9].flatMap((left) =>
+    [0.5, 0.35, 0.65].map((part) => {
+      const { x, y } = pointOn(line, part)
+      return { x: x - width * left, y: y - LINE_HEIGHT / 2, width, height: LINE_HEIGHT }
+    }),
+  )
 }
 
 /** Hands out room for labels. A label never covers another label or a solid shape, and avoids lines where it can. */

@@ -62,7 +62,7 @@ export function layoutOf(scene: Scene, width: number): Layout {
   const space = new LabelSpace(
     { x: 0, y: 0, width: size.x, height: size.y },
     [
-      ...shapes.flatMap(solidOf),
+      ...shapes.flatMap((shape) => solidOf(shape, isVertical)),
       // A label may cross a vertical lane, because the lanes of a phone are closer than a label is wide.
       ...(isVertical ? [] : lanes.map(({ line }) => boxAround(line, 3))),
     ],
@@ -120,7 +120,16 @@ function lineOf(item: Item, grid: Grid, splits: readonly LaneSpan[]): Line {
   return [line[0], grid.point(Math.max(along, grid.along(item.fromMs)), stop)]
 }
 
-function solidOf({ item, line }: Shape): Box[] {
+/** The rectangle of a write. */
+export function blockOf(line: Line, isVertical: boolean): Box {
+  const { x, y, width, height } = boxAround(line, 0)
+  return isVertical
+    ? { x: x - SYNC_THICKNESS / 2, y, width: SYNC_THICKNESS, height: Math.max(4, height) }
+    : { x, y: y - SYNC_THICKNESS / 2, width: Math.max(4, width), height: SYNC_THICKNESS }
+}
+
+function solidOf({ item, line }: Shape, isVertical: boolean): Box[] {
+  if (item.kind === 'sync') return [blockOf(line, isVertical)]
   if (item.kind === 'arrow') return [boxAround([line[1], line[1]], item.isLost ? 5 : 3)]
   return item.broker === undefined ? [] : [boxAround(line, SYNC_THICKNESS / 2 + 1)]
 }
@@ -183,7 +192,9 @@ function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
     open = open.filter((group) => {
       const [first] = group
       // If a line has to cross the label, its own arrow is the one that misleads least.
-      const places = [placesOn, placesBeside].flatMap((placesOf) => group.flatMap((arrow) => placesOf(lines.get(arrow)!, textWidth(first.label))))
+      const places = [placesOn, placesBeside].flatMap((placesOf) =>
+        group.flatMap((arrow) => placesOf(lines.get(arrow)!, textWidth(first.label))),
+      )
       const place = space.take(places, crossingsMax)
       labels.push(...label(place, first.label, first.isLost ? 'trouble' : 'message', first))
       return place === undefined

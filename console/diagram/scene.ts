@@ -239,4 +239,3 @@ function isSibling(a: Arrow, b: Arrow): boolean {
   const isTogether = b.fromMs <= a.toMs + (a.toMs - a.fromMs) / 2
   return a.label === b.label && a.isLost === b.isLost && isTogether
 }
-

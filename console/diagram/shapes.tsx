@@ -1,5 +1,5 @@
-import { boxAround, pointOn, textWidth, type Box, type Line, type Point } from './labels.ts'
-import { SYNC_THICKNESS, type Shape } from './layout.ts'
+import { pointOn, textWidth, type Line, type Point } from './labels.ts'
+import { blockOf, SYNC_THICKNESS, type Shape } from './layout.ts'
 
 const at = ({ x, y }: Point): string => `${x.toFixed(1)} ${y.toFixed(1)}`
 
@@ -14,13 +14,6 @@ function headOf([a, b]: Line): string {
   const barb = (turn: number): string =>
     at({ x: b.x - 8 * Math.cos(angle + turn), y: b.y - 8 * Math.sin(angle + turn) })
   return `M${at(b)}L${barb(0.38)}L${barb(-0.38)}Z`
-}
-
-function blockOf(line: Line, isVertical: boolean): Box {
-  const { x, y, width, height } = boxAround(line, 0)
-  return isVertical
-    ? { x: x - SYNC_THICKNESS / 2, y, width: SYNC_THICKNESS, height: Math.max(4, height) }
-    : { x, y: y - SYNC_THICKNESS / 2, width: Math.max(4, width), height: SYNC_THICKNESS }
 }
 
 /** The drawing of one item. */

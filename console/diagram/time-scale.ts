@@ -48,7 +48,10 @@ export function timeScale({ spans, minimums, length, busyLengthMin }: ScaleReque
   }
   // A scene that almost fits is squeezed a little, because scrolling by a few pixels is a nuisance.
   const squeezed = busyLengthMin * 0.8
-  let [low, high] = [Math.max(1, sum(lengthsFor(squeezed)) <= length ? squeezed : busyLengthMin), Math.max(busyLengthMin, length)]
+  let [low, high] = [
+    Math.max(1, sum(lengthsFor(squeezed)) <= length ? squeezed : busyLengthMin),
+    Math.max(busyLengthMin, length),
+  ]
   while (high - low > 0.5) {
     const middle = (low + high) / 2
     if (sum(lengthsFor(middle)) > length) high = middle
