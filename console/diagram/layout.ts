@@ -87,7 +87,7 @@ export function layoutOf(scene: Scene, width: number): Layout {
     labels: [
       ...phaseLabels(scene, grid, space),
       ...markLabels(shapes, grid, space),
-      ...arrowLabels(shapes, space),
+      ...arrowLabels(shapes, grid, space),
       ...timeLabels(scene, grid, space),
     ],
   }
@@ -130,7 +130,7 @@ export function blockOf(line: Line, isVertical: boolean): Box {
 
 function solidOf({ item, line }: Shape, isVertical: boolean): Box[] {
   if (item.kind === 'sync') return [blockOf(line, isVertical)]
-  if (item.kind === 'arrow') return [boxAround([line[1], line[1]], item.isLost ? 5 : 3)]
+  if (item.kind === 'arrow') return [boxAround([line[1], line[1]], item.isLost ? 8 : 3)]
   return item.broker === undefined ? [] : [boxAround(line, SYNC_THICKNESS / 2 + 1)]
 }
 
@@ -175,7 +175,7 @@ function markLabels(shapes: readonly Shape[], grid: Grid, space: LabelSpace): La
     const width = textWidth(item.label, true)
     const [, { x, y }] = line
     const beside = [box(x + 11, y - 7, width), box(x - 11 - width, y - 7, width)]
-    const around = (item.broker === undefined ? [1, -15] : [-25, 11]).flatMap((down) =>
+    const around = (item.broker === undefined ? [1, -15] : [-23.5, 10]).flatMap((down) =>
       [-width / 2, -6, 6 - width, 9, -9 - width].map((right) => box(x + right, y + down, width)),
     )
     const places = grid.isVertical ? [...beside, ...around] : around
@@ -183,12 +183,14 @@ function markLabels(shapes: readonly Shape[], grid: Grid, space: LabelSpace): La
   })
 }
 
-function arrowLabels(shapes: readonly Shape[], space: LabelSpace): Label[] {
+function arrowLabels(shapes: readonly Shape[], { isVertical }: Grid, space: LabelSpace): Label[] {
   const lines = new Map(shapes.map(({ item, line }) => [item, line]))
   const labels: Label[] = []
   let open = groupSiblings(shapes.map(({ item }) => item).filter((item) => item.kind === 'arrow'))
-  // Labels that can stay clear of all lines go first, so that no other label takes their place.
-  for (const crossingsMax of [0, 2, 5]) {
+  // Wide labels have the fewest places, so they choose first. Where lanes do not get in the way, those that can stay
+  // clear of all lines choose before the others.
+  open.sort(([a], [b]) => b.label.length - a.label.length)
+  for (const crossingsMax of isVertical ? [5] : [0, 5]) {
     open = open.filter((group) => {
       const [first] = group
       // If a line has to cross the label, its own arrow is the one that misleads least.
