@@ -25,9 +25,11 @@ export function urlOf({ baseUrl, path, params = {}, query }: Call): string {
   return `${baseUrl}${filled}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`
 }
 
-/** Positions such as 0@17 and time:2026-01-31T12:00:00Z stay readable. */
+/** Positions such as 0@17 and time:2026-01-31T12:00:00Z stay readable. An apostrophe is escaped, as browsers do. */
 function encoded(value: Scalar): string {
-  return encodeURIComponent(value).replaceAll(/%(3A|40|2C)/g, (escape) => decodeURIComponent(escape))
+  return encodeURIComponent(value)
+    .replaceAll("'", '%27')
+    .replaceAll(/%(3A|40|2C)/g, (escape) => decodeURIComponent(escape))
 }
 
 /** The entries that have a value. */

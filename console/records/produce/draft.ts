@@ -82,16 +82,14 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
   }
 }
 
-/** A browser sorts, joins and lowers the names of headers, and sends only Latin-1. Base64 gets past all of that. */
+/** A browser reorders headers, lowers their names, and sends only Latin-1. The list in base64 arrives unchanged. */
 function recordHeaders(draft: Draft): Record<string, string> {
   const pairs = draft.headers.split('\n').flatMap((line) => {
     const [, name, text = ''] = HEADER_LINE.exec(line) ?? []
     return name === undefined ? [] : [[name, text.trim()] as const]
   })
   const binary = Object.entries(draft.headersBase64 ?? {})
-  const isSafe = pairs.every(
-    ([name, text], index) => SAFE_HEADER.test(`${name}: ${text}`) && (pairs[index - 1]?.[0] ?? '') < name,
-  )
+  const isSafe = pairs.length <= 1 && pairs.every((pair) => SAFE_HEADER.test(pair.join(': ')))
   if (isSafe && binary.length === 0)
     return Object.fromEntries(pairs.map(([name, text]) => [`Record-Header-${name}`, text]))
   const all = [...pairs.map(([name, text]) => [name, base64Of(text)]), ...binary]

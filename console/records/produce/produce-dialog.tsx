@@ -1,4 +1,4 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { urlOf, type Call } from '../../../src/snippets/call.ts'
 import { curlOf } from '../../../src/snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../../src/snippets/languages.ts'
@@ -40,7 +40,10 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
     }),
     [revision, baseUrl],
   )
-  const action = useAction(() => store(call).then((receipt) => (edit({}), receipt)))
+  const action = useAction(() => store(call))
+  // A snippet that the user has run can also use up the key.
+  const isKeyUsed = action.result !== undefined || action.problem?.code === 'idempotency-key-reused'
+  useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
   const mistake = headerMistake(draft)
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -147,7 +150,7 @@ function Failure({ problem }: { problem: Problem }) {
       <p>
         {problem.sideEffects === 'none'
           ? 'The record was not stored.'
-          : 'The record may have been stored. Press Produce again: it will not be stored twice.'}
+          : 'The record may have been stored. Press Produce again without changing it, and it is stored only once.'}
       </p>
     </>
   )

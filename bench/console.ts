@@ -1,0 +1,184 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Browser, Page } from 'playwright-core'
+import { collectFaults, DESKTOP, launchBrowser } from '../test/browser/support/browser.ts'
+import { createSampleData, flights, produceFlights } from '../test/browser/support/sample-data.ts'
+import type { DevCluster } from '../test/support/dev-cluster.ts'
+import { heapBytes } from './support/browser-heap.ts'
+import { benchOptions } from './support/options.ts'
+import { cpuSeconds, pidsOf } from './support/processes.ts'
+import { withCluster } from './support/run.ts'
+
+/**
+ * Measures the console in Chromium against three brokers: the time to the first picture, the bytes transferred, the
+ * brokers' CPU for one open page, and long tasks during a flood of records.
+ * `npm run bench:console [-- --rate 5000 --seconds 10]`
+ * With `--minutes N`, it instead watches the heaps of page and worker, at 500 records per second unless `--rate` is given.
+ */
+const isSoak = process.argv.some((argument) => argument.startsWith('--minutes'))
+const { rate, seconds, minutes } = benchOptions({
+  rate: isSoak ? 500 : 5_000,
+  seconds: 10,
+  minutes: 1,
+}).counts
+
+const SCREENS = [
+  { name: 'overview', path: '', picture: '.time-chart svg' },
+  { name: 'records', path: 'topics/flights', picture: '[role=gridcell]' },
+] as const
+const [, RECORDS] = SCREENS
+type Screen = (typeof SCREENS)[number]
+
+const LOADS = 5
+const MODEST_RATE = 60
+const SEND_EVERY_MS = 50
+const HEAP_SAMPLES = 15
+const FLIGHTS = flights()
+
+await withCluster(async (cluster) => {
+  const { url } = cluster.broker('1')
+  await createSampleData(url)
+  const browser = await launchBrowser()
+  try {
+    if (isSoak) return await watchHeaps(browser, url)
+    for (const screen of SCREENS) await measureLoad(browser, url, screen)
+    await measureCpu(browser, cluster)
+    await measureFlood(browser, url)
+  } finally {
+    await browser.close()
+  }
+})
+
+/** Opens a screen with an empty cache, and waits for its picture. */
+async function open(browser: Browser, url: string, { path, picture }: Screen) {
+  const page = await browser.newPage({ viewport: DESKTOP })
+  const faults = collectFaults(page)
+  page.on('close', () => faults.forEach((fault) => console.log(`fault in the page: ${fault}`)))
+  const bytes = { files: 0, api: 0, socket: 0 }
+  page.on('requestfinished', (request) => {
+    const kind = request.url().includes('/console/') ? 'files' : 'api'
+    request.sizes().then(
+      (sizes) => (bytes[kind] += sizes.responseHeadersSize + sizes.responseBodySize),
+      () => {},
+    )
+  })
+  page.on('websocket', (socket) =>
+    socket.on('framereceived', ({ payload }) => (bytes.socket += payload.length)),
+  )
+  await page.addInitScript(`globalThis.pictureMs = new Promise((resolve) => {
+    const look = () => document.querySelector('${picture}') ? setTimeout(() => resolve(performance.now())) : requestAnimationFrame(look)
+    look()
+  })`)
+  await page.goto(`${url}/console/${path}`)
+  await page.waitForSelector(picture)
+  return { page, bytes, pictureMs: await page.evaluate<number>('pictureMs') }
+}
+
+async function measureLoad(browser: Browser, url: string, screen: Screen): Promise<void> {
+  const times: number[] = []
+  let transferred = ''
+  for (let load = 0; load < LOADS; load++) {
+    const { page, bytes, pictureMs } = await open(browser, url, screen)
+    times.push(Math.round(pictureMs))
+    await sleep(1_000)
+    transferred = `${kB(bytes.files)} of files for all screens, ${kB(bytes.api)} over HTTP, ${kB(bytes.socket)} on the socket`
+    await page.close()
+  }
+  const median = times.toSorted((one, other) => one - other)[LOADS >> 1]
+  console.log(
+    `${screen.name}: first picture after ${median} ms (median of ${times.join(', ')}); ${transferred}`,
+  )
+}
+
+/** Produces flights at a steady rate, and returns their number. */
+async function produceFor(url: string, perSecond: number, forSeconds: number): Promise<number> {
+  const startMs = performance.now()
+  const total = perSecond * forSeconds
+  const pending = new Set<Promise<unknown>>()
+  for (let sent = 0; sent < total; await sleep(SEND_EVERY_MS)) {
+    const due = Math.min(total, sent + 1_000, Math.floor(((performance.now() - startMs) / 1_000) * perSecond))
+    if (due === sent) continue
+    const batch = Array.from({ length: due - sent }, () => FLIGHTS[sent++ % FLIGHTS.length]!)
+    const request = produceFlights(url, batch)
+      .catch((error: unknown) => console.log(`A batch failed: ${String(error)}`))
+      .finally(() => pending.delete(request))
+    pending.add(request)
+  }
+  await Promise.all(pending)
+  return total
+}
+
+async function measureCpu(browser: Browser, cluster: DevCluster): Promise<void> {
+  const { url } = cluster.broker('1')
+  const pids = pidsOf(cluster)
+  // The first traffic also pays for compiling the brokers' code.
+  await produceFor(url, 10 * MODEST_RATE, seconds)
+  for (const screen of [undefined, ...SCREENS, undefined]) {
+    const opened = screen && (await open(browser, url, screen))
+    await produceFor(url, MODEST_RATE, 2)
+    const before = pids.map((pid) => cpuSeconds([pid]))
+    await produceFor(url, MODEST_RATE, 2 * seconds)
+    const shares = pids.map((pid, index) =>
+      (((cpuSeconds([pid]) - before[index]!) / (2 * seconds)) * 100).toFixed(1),
+    )
+    const what = screen === undefined ? 'no console' : `${screen.name} open at broker 1`
+    console.log(
+      `CPU of brokers 1, 2, 3 at ${MODEST_RATE} records/s, ${what}: ${shares.join(', ')} % of a core`,
+    )
+    await opened?.page.close()
+  }
+}
+
+/** The numbers below the list. */
+async function countsOf(page: Page): Promise<{ received: number; skipped: number }> {
+  const text = (await page.locator('.records-progress p').innerText()).replaceAll(/(?<=\d),(?=\d)/g, '')
+  return { received: parseInt(text), skipped: Number(/(\d+) skipped/.exec(text)?.[1] ?? 0) }
+}
+
+async function measureFlood(browser: Browser, url: string): Promise<void> {
+  const { page, bytes } = await open(browser, url, RECORDS)
+  await sleep(2_000)
+  const session = await page.context().newCDPSession(page)
+  await session.send('Performance.enable')
+  const busySeconds = async () =>
+    (await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')!.value
+  await page.evaluate(`globalThis.longTasks = []
+    new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration))).observe({ type: 'longtask' })`)
+  const before = {
+    ...(await countsOf(page)),
+    busy: await busySeconds(),
+    bytes: bytes.socket,
+    ms: performance.now(),
+  }
+  const produced = await produceFor(url, rate, seconds)
+  const tookSeconds = (performance.now() - before.ms) / 1_000
+  const busy = ((await busySeconds()) - before.busy) / tookSeconds
+  await sleep(2_000)
+  const { received, skipped } = await countsOf(page)
+  const longTasks = await page.evaluate<number[]>('longTasks')
+  const longest = longTasks.length === 0 ? '' : ` (the longest ${Math.max(...longTasks)} ms)`
+  console.log(
+    `${produced} records in ${tookSeconds.toFixed(1)} s: ${received - before.received} received, ${skipped} skipped, ` +
+      `${kB(bytes.socket - before.bytes)} on the socket\n` +
+      `the page: ${longTasks.length} tasks over 50 ms${longest}, busy ${(busy * 100).toFixed(1)} % of the time, ` +
+      `${await page.locator('[role=row]').count()} rows in the DOM`,
+  )
+}
+
+async function watchHeaps(browser: Browser, url: string): Promise<void> {
+  const { page } = await open(browser, url, RECORDS)
+  const stepSeconds = (minutes * 60) / HEAP_SAMPLES
+  console.log(`Heaps after garbage collection, at ${rate} records/s:`)
+  for (let sample = 1; sample <= HEAP_SAMPLES; sample++) {
+    await produceFor(url, rate, stepSeconds)
+    const [inPage, inWorker] = [await heapBytes(browser, 'page'), await heapBytes(browser, 'worker')]
+    const { received, skipped } = await countsOf(page)
+    const minute = ((sample * stepSeconds) / 60).toFixed(1).padStart(5)
+    console.log(
+      `${minute} min: page ${kB(inPage)}, worker ${kB(inWorker)}; ${received} received, ${skipped} skipped`,
+    )
+  }
+}
+
+function kB(bytes: number): string {
+  return `${Math.round(bytes / 1_000).toLocaleString('en')} kB`
+}

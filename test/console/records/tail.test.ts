@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { test, type TestContext } from 'node:test'
+import { WebSocket } from 'ws'
+
+import type { RecordRow, Snapshot, TailQuery, TailView } from '../../../console/records/tail/messages.ts'
+import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
+import { Tail } from '../../../console/records/tail/tail.ts'
+import type { Frame } from '../../../console/worker/protocol.ts'
+import { ask } from '../../browser/support/sample-data.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { within } from '../../support/eventually.ts'
+
+const VIEW: TailView = { first: 0, count: 59, wantsColumns: true, isHeld: false, wanted: 500 }
+
+/** Runs a tail as the worker does, but each look at it is one tick of virtual time. */
+async function openTail(t: TestContext, url: string, query: Partial<TailQuery> & { topic: string }) {
+  let socket: WebSocket
+  let nowMs = 0
+  const subscriptions = new Subscriptions({
+    send(frame, part) {
+      const header = Buffer.from(
+        JSON.stringify({ ...frame, sid: `${part}`, id: frame.type === 'credit' ? undefined : 'x' }),
+      )
+      const length = Buffer.alloc(4)
+      length.writeUInt32BE(header.length)
+      socket.send(Buffer.concat([length, header]))
+    },
+  })
+  const tail = new Tail(
+    { partition: undefined, from: undefined, to: undefined, filter: '', ...query },
+    VIEW,
+    subscriptions,
+  )
+  const connect = async () => {
+    socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'synod.v1.bin')
+    socket.on('message', (data: Buffer) => {
+      const end = 4 + data.readUInt32BE(0)
+      const frame = JSON.parse(data.toString('utf8', 4, end)) as Frame
+      subscriptions.receive(frame, data.subarray(end), Number(frame['sid']))
+      tail.advance(nowMs)
+    })
+    await once(socket, 'open')
+    subscriptions.forget()
+    tail.reader.open()
+  }
+  const disconnect = () => socket.removeAllListeners('message').terminate()
+  t.after(disconnect)
+  await connect()
+  const look = (view?: Partial<TailView>): Snapshot => {
+    if (view !== undefined) tail.show({ ...VIEW, ...view })
+    return tail.tick((nowMs += 100))
+  }
+  const until = (isReached: (snapshot: Snapshot) => boolean) =>
+    within(20_000, () => {
+      const snapshot = look()
+      assert.ok(isReached(snapshot), JSON.stringify({ ...snapshot, rows: undefined }))
+      return snapshot
+    })
+  return { connect, disconnect, look, until }
+}
+
+/** The field `n` of each row. */
+const numbersOf = ({ rows }: Snapshot) => rows.map((row) => Number((row as RecordRow).cells[0]?.[0]?.text))
+const range = (from: number, count: number, step = 1) =>
+  Array.from({ length: count }, (_, index) => from + index * step)
+
+test('the tail of a topic', async (t) => {
+  const { url } = (await startDev(t, { brokers: 1 })).broker('1')
+  const create = (topic: string) =>
+    ask(url, `PUT /v1/topics/${topic}`, { partitions: 3, replicationFactor: 1 })
+  /** Record n goes to partition n % 3, and has the time n. */
+  const produce = async (topic: string, from: number, count: number) => {
+    for (let first = from; first < from + count; first += 1_000) {
+      const numbers = range(first, Math.min(1_000, from + count - first))
+      const records = numbers.map((n) => ({
+        partition: n % 3,
+        timestamp: new Date(n).toISOString(),
+        value: { n },
+      }))
+      await ask(url, `POST /v1/topics/${topic}/batches`, { records })
+    }
+  }
+
+  await t.test(
+    'starts with the latest records, holds them, and counts each once across sockets',
+    async (t) => {
+      await create('quiet')
+      await produce('quiet', 0, 100)
+      const tail = await openTail(t, url, { topic: 'quiet' })
+      assert.deepEqual(numbersOf(await tail.until(({ found }) => found === 100)), range(99, 59, -1))
+      tail.look({ isHeld: true })
+      await produce('quiet', 100, 3_000)
+      tail.disconnect()
+      await produce('quiet', 3_100, 3_000)
+      await tail.connect()
+      const held = await tail.until(({ missed }) => missed >= 6_000)
+      assert.deepEqual([held.received, held.skipped, numbersOf(held)], [6_100, 0, range(99, 59, -1)])
+      const live = tail.look({ first: 1e6 })
+      assert.deepEqual([live.length, live.first, live.rows.length], [5_000, 4_941, 59])
+    },
+  )
+
+  await t.test('skips when it is far behind and says how many, but never with a filter', async (t) => {
+    await create('flood')
+    const plain = await openTail(t, url, { topic: 'flood' })
+    const filtered = await openTail(t, url, { topic: 'flood', filter: 'n:*000' })
+    for (const tail of [plain, filtered]) {
+      await tail.until(({ phase }) => phase === 'following')
+      tail.disconnect()
+    }
+    await produce('flood', 0, 30_000)
+    for (const tail of [plain, filtered]) await tail.connect()
+    const { received, skipped, rows } = await plain.until((counts) => counts.found + counts.skipped >= 30_000)
+    assert.equal(received + skipped, 30_000)
+    assert.deepEqual(rows[3], { gap: 'skipped', count: skipped })
+    const searched = await filtered.until((counts) => counts.received >= 30_000)
+    assert.deepEqual([searched.received, searched.found, searched.skipped], [30_000, 29, 0])
+  })
+
+  await t.test('reads from the start in pages, with the partitions merged by time', async (t) => {
+    const tail = await openTail(t, url, { topic: 'flood', from: 'earliest' })
+    const page = await tail.until(({ phase }) => phase === 'paused')
+    assert.deepEqual([page.length, page.total, numbersOf(page)], [500, 30_000, range(0, 59)])
+    tail.look({ wanted: 6_000, first: 5_900 })
+    const later = await tail.until(({ found }) => found === 6_000)
+    assert.deepEqual([later.dropped, numbersOf(later)], [1_000, range(5_900, 59)])
+    assert.ok(later.received < 30_000, 'a paused tail stops reading')
+  })
+
+  await t.test('ends a range before its last position', async (t) => {
+    const tail = await openTail(t, url, { topic: 'flood', partition: 1, from: '10', to: '13' })
+    assert.deepEqual(numbersOf(await tail.until(({ phase }) => phase === 'ended')), [31, 34, 37])
+  })
+
+  await t.test('reports a problem', async (t) => {
+    const tail = await openTail(t, url, { topic: 'flood', from: 'yesterday' })
+    await tail.until(({ problem }) => problem?.code === 'invalid-offset')
+  })
+})
