@@ -9,11 +9,14 @@ import { benchOptions } from './support/options.ts'
 import { framesSent, ledBy } from './support/metrics.ts'
 
 /**
- * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers.
+ * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers. It
+ * also measures the statistics of all topics.
  * `npm run bench:idle [-- --topics 1000 --brokers 3]`
  */
 const CREATING_AT_ONCE = 16
 const QUIET_MS = 15_000
+const ROUNDS = 4
+const ROUND_MS = 5_000
 
 async function main(): Promise<void> {
   const { topics, brokers } = benchOptions({ topics: 1_000, brokers: 3 }).counts
@@ -30,6 +33,7 @@ async function main(): Promise<void> {
     )
     await sleep(5_000)
     await watchQuiet(cluster, emptyMiB)
+    await watchStatistics(cluster)
     await cluster.stop()
     const restartMs = performance.now()
     cluster = await launchDev({ folder, brokers })
@@ -55,6 +59,24 @@ async function createTopics(cluster: DevCluster, topics: number): Promise<void> 
 
 async function untilAllAreLed(cluster: DevCluster, topics: number): Promise<void> {
   while ((await ledBy(cluster.brokers())) < topics) await sleep(50)
+}
+
+/** Makes the calls of a console that shows the topic list. */
+async function watchStatistics(cluster: DevCluster): Promise<void> {
+  const { url, pid } = cluster.broker('1')
+  const paths = ['/v1/topics?stats=true&sort=activity', '/v1/rates?by=topic&topics=idle-0']
+  const cpuBefore = cpuSeconds([pid])
+  const times: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    const startMs = performance.now()
+    for (const path of paths) if ((await call(url, path)).status !== 200) throw new Error(`${path} failed.`)
+    times.push(Math.round(performance.now() - startMs))
+    await sleep(ROUND_MS)
+  }
+  const cpu = ((cpuSeconds([pid]) - cpuBefore) / ((ROUNDS * ROUND_MS) / 1000)) * 100
+  console.log(
+    `statistics every ${ROUND_MS / 1000} s: ${times.join(', ')} ms, ${cpu.toFixed(1)} % of a core at the asked broker`,
+  )
 }
 
 async function watchQuiet(cluster: DevCluster, emptyMiB: number): Promise<void> {

@@ -4,7 +4,11 @@ import { mistakeIn, settingOf, valueText, type SettingName, type SettingValue } 
 import { unitFor, unitsOf } from './units.ts'
 
 /** The values that the input starts with when the user replaces null by a number. */
-const SUGGESTIONS: Partial<Record<SettingName, number>> = { retentionMs: 7 * 86_400_000, retentionBytes: 1e9 }
+const SUGGESTIONS: Partial<Record<SettingName, number>> = {
+  retentionMs: 7 * 86_400_000,
+  retentionBytes: 1e9,
+  minInSync: 2,
+}
 
 interface SettingInputProps {
   name: SettingName
@@ -35,7 +39,7 @@ export function SettingInput(props: SettingInputProps) {
             label={label}
             options={[
               [true, setting.nullMeans],
-              [false, name === 'retentionMs' ? 'after' : 'at'],
+              [false, name === 'retentionMs' ? 'after' : name === 'retentionBytes' ? 'at' : 'at least'],
             ]}
             value={value === null}
             onChange={(isNull) => onChange(isNull ? null : (value ?? SUGGESTIONS[name] ?? setting.min))}

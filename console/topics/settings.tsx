@@ -12,6 +12,14 @@ import type { LoadedTopic } from './use-topic.ts'
 
 type Subject = SettingName | 'partitions' | 'delete'
 
+const GROUPS = ['Retention', 'Writes', 'Replication', 'Fixed at creation'] as const
+
+function groupOf(name: SettingName): (typeof GROUPS)[number] {
+  if (settingOf(name).isFixed) return 'Fixed at creation'
+  if (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'].includes(name)) return 'Retention'
+  return ['maxLagMs', 'maxLagSlots', 'minInSync'].includes(name) ? 'Replication' : 'Writes'
+}
+
 export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: () => void }) {
   // A dialog keeps the revision that it was opened with, although the page goes on loading newer ones.
   const [open, setOpen] = useState<{ subject: Subject; topic: LoadedTopic }>()
@@ -39,35 +47,29 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
         value={valueText(name, value)}
         byDefault={valueText(name, byDefault as typeof value)}
       >
-        {isFixed ? <span class="small faint">Fixed</span> : button(name, 'Change', `Change ${name}`)}
+        {!isFixed && button(name, 'Change', `Change ${name}`)}
       </Row>
     )
   }
   const { length } = topic.partitions
+  const partitionsRow = (
+    <Row
+      name="partitions"
+      doc="Records are ordered within a partition. More partitions spread the load."
+      value={countText(length)}
+      byDefault="1"
+    >
+      {length < PARTITIONS_PER_TOPIC_MAX && button('partitions', 'Add', 'Add partitions')}
+    </Row>
+  )
   return (
     <div class="topic-settings">
-      <table>
-        <thead>
-          <tr>
-            <th>Setting</th>
-            <th>Value</th>
-            <th class="wide-only">Default</th>
-            <td />
-          </tr>
-        </thead>
-        <tbody>
-          <Row
-            name="partitions"
-            doc="Records are ordered within a partition. More partitions spread the load."
-            value={countText(length)}
-            byDefault="1"
-          >
-            {length < PARTITIONS_PER_TOPIC_MAX && button('partitions', 'Add', 'Add partitions')}
-          </Row>
-          {topicSettings.names.filter((name) => !settingOf(name).isFixed).map(settingRow)}
-          {topicSettings.names.filter((name) => settingOf(name).isFixed).map(settingRow)}
-        </tbody>
-      </table>
+      {GROUPS.map((title) => (
+        <Group title={title}>
+          {title === 'Writes' && partitionsRow}
+          {topicSettings.names.filter((name) => groupOf(name) === title).map(settingRow)}
+        </Group>
+      ))}
       <Section title="Delete this topic">
         <div class="row">
           <p class="grow muted">
@@ -79,6 +81,22 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
       </Section>
       {open && <ChangeDialog {...open} onClose={onClose} />}
     </div>
+  )
+}
+
+function Group({ title, children }: { title: string; children: ComponentChildren }) {
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th>{title}</th>
+          <th>Value</th>
+          <th class="wide-only">Default</th>
+          <td />
+        </tr>
+      </thead>
+      <tbody>{children}</tbody>
+    </table>
   )
 }
 

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
-import { useQuery } from '../api/hooks.ts'
+import { useQuery, type Query } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { CodeLine } from '../ui/controls.tsx'
 import { bytesText, decimalText, plural } from '../ui/format.ts'
@@ -15,6 +15,8 @@ import { PAGE_SIZE, Pager } from './pager.tsx'
 import { TopicTable } from './topic-table.tsx'
 
 const REFRESH_MS = 2_000
+/** The broker sorts all topics for each page, so a long list is refreshed less often. */
+const LONG_LIST = { partitions: 2_000, refreshMs: 10_000 }
 const ORDERS = { activity: 'most active', name: 'name', records: 'most records', size: 'largest' }
 type Order = keyof typeof ORDERS
 
@@ -70,8 +72,9 @@ function useTopicPages(search: string, sort: Order) {
     search,
     page: tokens.length,
   })
-  const latest = useQuery(JSON.stringify(query), load, REFRESH_MS)
-  const shown = useRef(latest)
+  const shown = useRef<Query<Awaited<ReturnType<typeof load>>>>({ reload() {} })
+  const isLong = (shown.current.data?.totals?.partitions ?? 0) > LONG_LIST.partitions
+  const latest = useQuery(JSON.stringify(query), load, isLong ? LONG_LIST.refreshMs : REFRESH_MS)
   if (latest.data !== undefined || latest.problem !== undefined) shown.current = latest
   const { page = 0, nextPageToken = '' } = shown.current.data ?? {}
   const turnTo = (next: number): void =>

@@ -39,7 +39,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
                 {config.closed && <span class="small faint"> closed</span>}
               </th>
               <td class="leaders">
-                <LeaderCells topic={name} leaders={stats?.leaders ?? []} />
+                <LeaderCells topic={name} leaders={stats?.leaders ?? []} cellsMax={10} />
               </td>
               <td class="wide-only">
                 {history && <Spark values={[...history, stats?.recordsPerSecond ?? 0]} width={120} />}

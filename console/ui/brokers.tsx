@@ -47,13 +47,17 @@ interface LeaderCellsProps {
   isMoved?: (partition: number) => boolean
   /** The cells of all other brokers fade. */
   pointed?: string | undefined
+  /** Further partitions are only counted. */
+  cellsMax?: number
 }
 
 /** One cell per partition, which shows its leader and links to it. */
-export function LeaderCells({ topic, leaders, isMoved, pointed }: LeaderCellsProps) {
+export function LeaderCells({ topic, leaders, isMoved, pointed, cellsMax = CELLS_MAX }: LeaderCellsProps) {
+  const hidden = leaders.slice(cellsMax)
+  const leaderless = hidden.filter((leader) => !leader).length
   return (
     <div class="leader-cells">
-      {leaders.slice(0, CELLS_MAX).map((leader, partition) => {
+      {leaders.slice(0, cellsMax).map((leader, partition) => {
         const label = `Partition ${partition}: ${leader ? `broker ${leader} leads` : 'no leader'}`
         const look = `${leader ? hueOf(leader) : 'leaderless'}${isMoved?.(partition) === true ? ' moved' : ''}`
         const fade = pointed !== undefined && leader && leader !== pointed ? ' faded' : ''
@@ -68,7 +72,12 @@ export function LeaderCells({ topic, leaders, isMoved, pointed }: LeaderCellsPro
           </a>
         )
       })}
-      {leaders.length > CELLS_MAX && <span class="small faint">+{leaders.length - CELLS_MAX}</span>}
+      {hidden.length > 0 && (
+        <span class={leaderless > 0 ? 'small trouble' : 'small faint'}>
+          +{hidden.length}
+          {leaderless > 0 && `, ${leaderless} without a leader`}
+        </span>
+      )}
     </div>
   )
 }

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import { leaderlessText, mistakeIn, summaryOf, valueText, warningOf } from '../../console/topics/sentences.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
+
+const WEEK_MS = 7 * 86_400_000
+const LED = { leader: '1', logStart: 5, highWatermark: 1_005, sizeBytes: 1_500 }
+const configOf = (change: Partial<TopicConfig>) => ({ ...DEFAULT_TOPIC_CONFIG, ...change })
+
+function topicOf(states: readonly Partial<typeof LED>[], change: Partial<TopicConfig> = {}) {
+  const partitions = states.map((state, partition) => ({ partition, replicas: ['1'], ...state }))
+  return { name: 'a', id: 't1', createdAt: '', config: configOf(change), partitions }
+}
+
+test('a setting is shown in its largest exact unit', () => {
+  const times = [1, 1_500, 1_000, 90_000, 3_600_000, WEEK_MS].map((ms) => valueText('retentionMs', ms))
+  assert.deepEqual(times, ['1 ms', '1,500 ms', '1 second', '90 seconds', '1 hour', '7 days'])
+  const sizes = [1, 2 ** 20, 2 ** 20 + 1, 5e8, 1e12].map((bytes) => valueText('retentionBytes', bytes))
+  assert.deepEqual(sizes, ['1 byte', '1 MiB', '1,048,577 bytes', '500 MB', '1 TB'])
+  for (const name of topicSettings.names)
+    assert.match(valueText(name, DEFAULT_TOPIC_CONFIG[name]), /^[\w ,]+$/)
+})
+
+test('a number outside its bounds is explained in the same units', () => {
+  assert.equal(mistakeIn('maxLagMs', 3_600_001), 'The maximum is 1 hour.')
+  assert.equal(mistakeIn('retentionBytes', 1e6), 'The minimum is 1 MiB.')
+  assert.equal(mistakeIn('maxLagSlots', Number.NaN), 'Enter a whole number.')
+  assert.equal(mistakeIn('retentionMs', null), undefined)
+})
+
+test('the summary names only limits that delete records, and no sum that is unknown', () => {
+  const kept = (change: Partial<TopicConfig>) => summaryOf(topicOf([{}], change))
+  assert.equal(summaryOf(topicOf([LED, LED])), '2,000 records in 2 partitions, 3.0 kB, kept forever.')
+  assert.equal(summaryOf(topicOf([LED, {}])), '2 partitions, kept forever.')
+  assert.equal(
+    kept({ retentionMs: WEEK_MS, retentionBytes: 1e9 }),
+    '1 partition, kept for 7 days or 1 GB per partition.',
+  )
+  assert.equal(kept({ retentionBytes: 1e9 }), '1 partition, kept up to 1 GB per partition.')
+  assert.equal(kept({ retentionBytes: 1e9, onFull: 'reject' }), '1 partition, kept forever.')
+  assert.equal(kept({ retentionMs: WEEK_MS, cleanup: 'none' }), '1 partition, kept forever.')
+})
+
+test('partitions without a leader are named', () => {
+  assert.equal(leaderlessText(topicOf([LED])), undefined)
+  assert.match(leaderlessText(topicOf([LED, {}]))!, /^Partition 1 has no leader/)
+  assert.match(leaderlessText(topicOf([{}, LED, {}]))!, /^Partitions 0 and 2 have no leader/)
+  assert.match(leaderlessText(topicOf([{}, {}, {}, {}]))!, /^4 partitions have no leader/)
+})
+
+test('every change that starts to delete records has a warning', () => {
+  const warning = (before: Partial<TopicConfig>, change: Partial<TopicConfig>) =>
+    warningOf(configOf(before), configOf({ ...before, ...change })) ?? ''
+  assert.match(warning({}, { retentionMs: WEEK_MS }), /^Records older than 7 days will be deleted/)
+  assert.match(warning({ retentionMs: WEEK_MS, cleanup: 'none' }, { cleanup: 'delete' }), /older than 7 days/)
+  assert.match(warning({ retentionBytes: 1e9, onFull: 'reject' }, { onFull: 'trim' }), /newest 1 GB/)
+  assert.equal(warning({ retentionMs: 1_000 }, { retentionMs: WEEK_MS }), '')
+})
