@@ -13,22 +13,18 @@ import { SettingInput } from './setting-input.tsx'
 
 export const EXAMPLE_NAME = 'orders'
 
-export function CreateTopicButton() {
-  const [isOpen, setOpen] = useState(false)
+export function CreateTopicButton({ onClick }: { onClick: () => void }) {
   // The name is not known yet, so it is enough that the user may manage some topic.
   const pattern = caller.value?.grants.find((grant) => grant.startsWith('manage:'))?.split(':')[1] ?? '*'
   return (
-    <>
-      <Button look="primary" needs={['manage', { topic: pattern }]} onClick={() => setOpen(true)}>
-        <Icon name="plus" size={14} />
-        Create topic
-      </Button>
-      {isOpen && <CreateTopic onClose={() => setOpen(false)} />}
-    </>
+    <Button look="primary" needs={['manage', { topic: pattern }]} onClick={onClick}>
+      <Icon name="plus" size={14} />
+      Create topic
+    </Button>
   )
 }
 
-function CreateTopic({ onClose }: { onClose: () => void }) {
+export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [topic, setTopic] = useState('')
   const [count, setCount] = useState('1')
   const [retentionMs, setRetentionMs] = useState<number | null>(null)

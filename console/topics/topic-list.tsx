@@ -10,7 +10,7 @@ import { PageHead } from '../ui/layout.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
-import { CreateTopicButton, EXAMPLE_NAME } from './create-topic.tsx'
+import { CreateTopic, CreateTopicButton, EXAMPLE_NAME } from './create-topic.tsx'
 import { PAGE_SIZE, Pager } from './pager.tsx'
 import { TopicTable } from './topic-table.tsx'
 
@@ -25,6 +25,8 @@ export function TopicList() {
   const sort =
     (Object.keys(ORDERS) as Order[]).find((order) => order === view.value.get('sort')) ?? 'activity'
   const { query, page, turnTo } = useTopicPages(search.trim(), sort)
+  const [isCreating, setCreating] = useState(false)
+  const create = () => setCreating(true)
   const totals = query.data?.totals
   const isEmpty = totals?.topics === 0 && query.data?.search === '' && search === ''
   const noun = query.data?.search ? 'matching topic' : 'topic'
@@ -34,7 +36,7 @@ export function TopicList() {
         title={totals?.topics ? plural(totals.topics, noun) : 'Topics'}
         lead={!isEmpty && <Totals totals={totals} />}
       >
-        {!isEmpty && <CreateTopicButton />}
+        {!isEmpty && <CreateTopicButton onClick={create} />}
       </PageHead>
       {!isEmpty && <Toolbar search={search} sort={sort} />}
       <Loaded query={query} lines={6}>
@@ -43,7 +45,7 @@ export function TopicList() {
             {items.length > 0 ? (
               <TopicTable topics={items} />
             ) : isEmpty ? (
-              <NoTopics />
+              <NoTopics onCreate={create} />
             ) : (
               page === 0 && <Empty title={`No topic has “${found}” in its name`} />
             )}
@@ -56,6 +58,7 @@ export function TopicList() {
           </>
         )}
       </Loaded>
+      {isCreating && <CreateTopic onClose={() => setCreating(false)} />}
     </>
   )
 }
@@ -133,14 +136,14 @@ function Toolbar({ search, sort }: { search: string; sort: Order }) {
   )
 }
 
-function NoTopics() {
+function NoTopics({ onCreate }: { onCreate: () => void }) {
   return (
     <Empty title="No topics yet">
       <p class="muted">
         A topic is a named log of records. Create one with this command, or with the button.
       </p>
       <CodeLine code={curlFor(`PUT /v1/topics/${EXAMPLE_NAME}`)} />
-      <CreateTopicButton />
+      <CreateTopicButton onClick={onCreate} />
     </Empty>
   )
 }
