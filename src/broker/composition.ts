@@ -198,6 +198,7 @@ export class Composition {
     this.engine.voteEligibility.halt()
     this.engine.consistencyChecks.stop()
     this.engine.audit.stop()
+    this.#registration?.stop()
     this.#control?.services.groups.stop()
     this.#control?.services.events.stop()
     for (const monitor of Object.values(this.#monitors)) monitor.stop()

@@ -32,10 +32,15 @@ export class Registration {
   readonly #options: RegistrationOptions
   readonly #address: PeerAddress
   #loggedReason = ''
+  #removalTicker: Ticker | undefined
 
   constructor(options: RegistrationOptions) {
     this.#options = options
     this.#address = ownAddress(options.config, options.transport.port)
+  }
+
+  stop(): void {
+    this.#removalTicker?.stop()
   }
 
   /** Why no controller has responded yet, for the readiness check. */
@@ -117,11 +122,11 @@ export class Registration {
   #watchForRemoval(): void {
     const { clock, isStopped, host } = this.#options
     const check = async () => {
-      if (isStopped()) ticker.stop()
-      else if (this.#isIsolated) await this.#askWhetherRemoved()
+      if (!isStopped() && this.#isIsolated) await this.#askWhetherRemoved()
     }
-    const ticker: Ticker = new Ticker(clock, REMOVAL_POLL_MS, check, host.fatal)
-    ticker.start()
+    if (isStopped()) return
+    this.#removalTicker ??= new Ticker(clock, REMOVAL_POLL_MS, check, host.fatal)
+    this.#removalTicker.start()
   }
 
   get #isIsolated(): boolean {
