@@ -95,6 +95,7 @@ function StoreStep({ isDev, isDone, onStored }: Omit<FirstStepsProps, 'state'> &
   const { partition = 0, offset } = receipt.value ?? {}
   return (
     <Step title="Store your first record" isDone={isDone}>
+      <p>A topic is a log of records. This command creates the topic {TOPIC}, and appends a record.</p>
       <CodeLine code={isDev ? command : `${curlFor(`PUT ${PATH}`)}\n${command}`} />
       <ProblemNote problem={store.problem} isChange />
       <div class="row">
@@ -130,7 +131,7 @@ function KillStep({ state, leader }: { state: Cluster; leader: string | undefine
       {failover ? (
         <p>
           Broker {failover.leader} took over from broker {failover.previous} after{' '}
-          {durationText(failover.leaderlessMs)}.{' '}
+          <b>{durationText(failover.leaderlessMs)}</b>.{' '}
           <a href={partitionLink(TOPIC, 0, { ballot: failover.ballot })}>See the election</a>.
         </p>
       ) : (

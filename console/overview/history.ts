@@ -58,7 +58,7 @@ export function historyOf(events: readonly ClusterEvent[]): Line[] {
   }
   const isCut = events.filter((event) => 'partition' in event).length >= KEPT_MAX
   return groups
-    .map((group) => ({ time: group.at(-1)!.time, ...lineOf(group, isCut) }))
+    .map((group) => ({ time: group.at(group[0].type === 'broker' ? 0 : -1)!.time, ...lineOf(group, isCut) }))
     .reverse()
     .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
 }
@@ -86,7 +86,11 @@ function lineOf(group: Group<ClusterEvent>, isCut: boolean): Omit<Line, 'time'> 
       const slowest = (group as Group<typeof first>).reduce((one, other) =>
         (other.leaderlessMs ?? 0) > (one.leaderlessMs ?? 0) ? other : one,
       )
-      const text = [`Broker ${first.leader} leads `, ...names('partition', partitionPart)]
+      const isHandedOn = first.previous !== undefined && first.previous !== first.leader
+      const text = [
+        `Broker ${first.leader} ${isHandedOn ? 'took over' : 'was elected to lead'} `,
+        ...names('partition', partitionPart),
+      ]
       return { broker: first.leader, text, note: { ...partitionPart(slowest), text: noteOf(slowest) } }
     }
     case 'replica': {

@@ -38,7 +38,9 @@ export function Leaders({ state, busiest }: { state: Cluster; busiest: readonly 
           <tr>
             <th>{listed ? 'Topic' : 'Busiest topics'}</th>
             <th>{state.topics ? 'Leader of partition 0, 1, …' : 'Partitions'}</th>
-            <th class="wide-only">{history ? `Last ${windowText(history)}` : 'Recently'}</th>
+            <th class="wide-only">
+              {history ? `Last ${durationText(history.toMs - history.fromMs)}` : 'Recently'}
+            </th>
             <th class="number">Records/s</th>
           </tr>
         </thead>
@@ -82,15 +84,11 @@ export function Leaders({ state, busiest }: { state: Cluster; busiest: readonly 
   )
 }
 
-function windowText({ fromMs, toMs }: { fromMs: number; toMs: number }): string {
-  return toMs - fromMs === 60_000 ? 'minute' : durationText(toMs - fromMs)
-}
-
 /** The former leader of each partition whose last election followed a current or recent failure. */
-function movedPartitions({ events }: Cluster): Map<string, string> {
+function movedPartitions({ events, majority: hasMajority }: Cluster): Map<string, string> {
   const moved = new Map<string, string>()
   const recentMs = clusterNowMs() - RECENT_MS
-  for (const event of events) {
+  for (const event of hasMajority ? events : []) {
     if (event.type !== 'leader') continue
     const { topic, partition, leader, previous = leader, time } = event
     const isMoved =

@@ -1,10 +1,10 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import { cluster, clusterProblem } from '../api/cluster.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
-import { CodeLine } from '../ui/controls.tsx'
 import { countText, decimalText, durationText } from '../ui/format.ts'
 import { Figures, PageHead } from '../ui/layout.tsx'
 import { brokerLink } from '../ui/links.ts'
@@ -72,28 +72,29 @@ export function Overview() {
 interface StatusHeadProps {
   state: Cluster
   dev: Schemas['Cluster']['dev']
-  children: preact.ComponentChildren
+  children: ComponentChildren
 }
 
 function StatusHead({ state, dev, children }: StatusHeadProps) {
   const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
-  const situation = { ...state, nowMs: clusterNowMs(), isStuck, restartAfterMs: dev?.restartAfterMs }
-  const { title, lead, command, broker } = statusOf(situation)
+  const situation = { ...state, nowMs: clusterNowMs(), isStuck, dev }
+  const { title, lead, isStopped, broker } = statusOf(situation)
+  const parts = lead.filter(Boolean).join(' ').split('`')
   const text = (
     <>
-      {lead.filter(Boolean).join(' ')} {broker && <a href={brokerLink(broker)}>Show broker {broker}</a>}
+      {parts.map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>))}{' '}
+      {broker && <a href={brokerLink(broker)}>Show broker {broker}</a>}
     </>
   )
   return (
-    <>
+    <div class={isStopped && 'stopped'}>
       <PageHead title={title} lead={text}>
         {children}
       </PageHead>
       <p class="visually-hidden" role="status">
         {title}
       </p>
-      {command && <CodeLine code={command} />}
-    </>
+    </div>
   )
 }
 

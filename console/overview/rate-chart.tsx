@@ -7,6 +7,7 @@ import { TimeChart } from '../ui/charts.tsx'
 import { decimalText, listText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { Loaded } from '../ui/states.tsx'
+import { pointedBroker } from './broker-table.tsx'
 import { clusterNowMs } from './clock.ts'
 import { rateSeries } from './rate-series.ts'
 
@@ -26,6 +27,8 @@ export function RateChart({ state, everyMs }: { state: Cluster; everyMs: number 
       : [],
   )
   const legend = state.brokers.map(({ id }) => <BrokerMark broker={id} isDown={isBrokerDown(id)} />)
+  const pointed = legend.length > LEGEND_MAX ? pointedBroker.value : undefined
+  const bandHue = (broker: string) => (broker === pointed ? 'hue-1' : hueOf(broker))
   const nowMs = clusterNowMs()
   return (
     <Section title="Stored per second, by leading broker" aside={legend.length <= LEGEND_MAX && legend}>
@@ -39,7 +42,7 @@ export function RateChart({ state, everyMs }: { state: Cluster; everyMs: number 
                 {...frame}
                 label={`Records per second, now ${listText(words) || '0'}`}
                 unit="records/s"
-                series={series.map(({ name, values }) => ({ hue: hueOf(name), values }))}
+                series={series.map(({ name, values }) => ({ hue: bandHue(name), values }))}
                 events={failures}
               />
             )

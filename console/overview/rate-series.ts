@@ -1,6 +1,6 @@
 import type { Schemas } from '../api/types.ts'
 
-const WINDOWS_MS = [1, 2, 5, 10, 15].map((minutes) => minutes * 60_000)
+const WINDOWS_MS = [0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 15].map((minutes) => minutes * 60_000)
 
 /**
  * The points of the chart, up to the present. Its window is as short as the activity allows, so that the first records of a

@@ -1,5 +1,6 @@
 import { majority } from '../../src/types/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
+import type { Schemas } from '../api/types.ts'
 import { countText, durationText, plural } from '../ui/format.ts'
 import { brokersText, countWord, failoverOf, operationText, upperFirst } from './words.ts'
 
@@ -10,15 +11,16 @@ export interface Situation extends Cluster {
   readonly nowMs: number
   /** Some partitions have been unable to store records for longer than an election takes. */
   readonly isStuck: boolean
-  /** Set if `synod dev` restarts dead brokers. */
-  readonly restartAfterMs: number | undefined
+  readonly dev: Schemas['Cluster']['dev']
 }
 
 /** How the cluster is, what that means, and what to do. */
 export interface Status {
   readonly title: string
+  /** Sentences. Backticks enclose a command. */
   readonly lead: readonly (string | false)[]
-  readonly command?: string | undefined
+  /** Some writes are failing. */
+  readonly isStopped?: true
   /** The broker whose page has the details. */
   readonly broker?: string | undefined
 }
@@ -51,12 +53,12 @@ const noMajority: Rule = (situation) => {
   return {
     title: isTotal ? 'Writes have stopped. There is no majority.' : 'The cluster has no majority.',
     lead: [
-      `Broker ${broker} gets no vote from ${brokersText(idsOf(missing))}, and every decision needs ${majority(voters.length)} of ${voters.length}.`,
+      `Every decision needs ${majority(voters.length)} of ${voters.length} votes, but broker ${broker} gets none from ${brokersText(idsOf(missing))}.`,
       !isTotal && `Topics cannot be changed, and ${plural(stopped, 'partition')} cannot store records.`,
-      'Synod stops rather than risk a record. What is stored here can still be read.',
+      'Stored records can still be read.',
       restartText(situation),
     ],
-    command: startCommand(situation),
+    isStopped: true,
   }
 }
 
@@ -77,9 +79,9 @@ const noLeader: Rule = (situation) => {
       down.length > 0 && `${subject(down, 'is', 'are')} down.`,
       `A partition needs a leader and a majority of its replicas in sync.`,
       count < situation.partitionCount && 'Writes to the other partitions continue.',
-      down.length > 0 ? restartText(situation) : 'This command looks for the cause:',
+      restartText(situation),
     ],
-    command: down.length > 0 ? startCommand(situation) : 'synod doctor',
+    isStopped: true,
   }
 }
 
@@ -94,7 +96,6 @@ const brokerDown: Rule = (situation) => {
       toleranceText(situation),
       restartText(situation),
     ],
-    command: startCommand(situation),
   }
 }
 
@@ -156,8 +157,8 @@ const operation: Rule = (situation) => {
       first.problem ?? false,
       others.length > 0 &&
         `${plural(others.length, 'other operation is', 'other operations are')} running too.`,
+      `Follow it with \`synod operation wait ${first.id}\`.`,
     ],
-    command: `synod operation show ${first.id}`,
   }
 }
 
@@ -166,7 +167,6 @@ function healthy(situation: Situation): Status {
   const death = events.findLast((event) => event.type === 'broker' && event.state === 'dead')
   const back = brokers.find(({ id }) => death?.type === 'broker' && id === death.broker)
   const backMs = Date.parse(back?.since ?? '')
-  const count = brokers.length
   const lead =
     death !== undefined && back !== undefined && nowMs - backMs < RECENT_MS
       ? [
@@ -174,11 +174,7 @@ function healthy(situation: Situation): Status {
           failoverText(situation, [{ ...back, since: death.time }]),
           'No acknowledged record was lost.',
         ]
-      : [
-          count === 1
-            ? 'One broker stores every record.'
-            : `${upperFirst(countWord(count))} brokers keep the log.`,
-        ]
+      : [sizeText(situation)]
   return { title: 'Everything is up.', lead: [...lead, toleranceText(situation)] }
 }
 
@@ -211,29 +207,28 @@ function toleranceText({ brokers, copies }: Cluster): string {
   const votersSpare = voters.filter(isWell).length - majority(voters.length)
   const spare = Math.min(votersSpare, ...copies.map(spareOf))
   if (spare > 0)
-    return `Writes continue if any ${countWord(spare)} ${isHealthy ? 'of them' : 'more'} ${spare === 1 ? 'fails' : 'fail'}.`
+    return `Writes continue if any ${countWord(spare)} ${isHealthy ? '' : 'more '}${spare === 1 ? 'broker fails' : 'brokers fail'}.`
   const exposed = sumOf(copies.filter((each) => spareOf(each) <= 0))
   const scope = votersSpare > 0 ? ` to ${plural(exposed, 'partition')}` : ''
-  if (!isHealthy) return `Another failure would stop writes${scope}.`
+  if (!isHealthy && scope !== '')
+    return `Another failure could stop writes to up to ${plural(exposed, 'partition')}.`
+  if (!isHealthy) return 'Another failure would stop writes.'
   return `A failure would stop writes${scope}: it takes three replicas to survive one.`
 }
 
-function restartText(situation: Situation): string | false {
-  const down = downOf(situation)
-  if (down.length === 0) return false
-  if (isRestarting(situation))
-    return `synod dev restarts a killed broker after ${durationText(situation.restartAfterMs)}.`
-  const isSilent = down.every(({ cause }) => cause === 'silent')
-  return isSilent ? 'Check the process and the network:' : `Start ${brokersText(idsOf(down))} again:`
+function restartText(situation: Situation): string {
+  const { dev } = situation
+  const ended = downOf(situation).filter(({ cause }) => cause !== 'silent')
+  if (ended.length === 0) return 'Look for the cause with `synod doctor`.'
+  const brokers = brokersText(idsOf(ended))
+  if (dev === undefined) return `Start ${brokers} again with \`synod serve\`.`
+  if (dev.restartAfterMs === undefined) return `Restart \`synod dev\` to get ${brokers} back.`
+  return `A killed broker restarts after ${durationText(dev.restartAfterMs)}.`
 }
 
-function isRestarting(situation: Situation): boolean {
-  return situation.restartAfterMs !== undefined && downOf(situation).some(({ cause }) => cause !== 'silent')
-}
-
-function startCommand(situation: Situation): string | undefined {
-  if (isRestarting(situation)) return undefined
-  return downOf(situation).every(({ cause }) => cause === 'silent')
-    ? 'synod doctor'
-    : 'synod serve --config broker.yaml'
+function sizeText({ brokers: { length: count }, copies }: Cluster): string {
+  if (count === 1) return 'One broker stores every record.'
+  if (count > 3 || copies.some(({ replicaCount }) => replicaCount !== count))
+    return `${upperFirst(countWord(count))} brokers share the partitions.`
+  return `A record is stored once ${countWord(majority(count))} of the ${countWord(count)} brokers have it on disk.`
 }

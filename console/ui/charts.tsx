@@ -70,7 +70,7 @@ export function TimeChart({
       <svg width="100%" height={height} role="img" aria-label={label}>
         <path class="grid" d={`M0 ${TOP}H${width}M0 ${bottom}H${width}`} />
         <text y={TOP - 6}>
-          {countText(max)} {unit}
+          {countText(max)} {max === 1 ? unit.replace(/s\b/, '') : unit}
         </text>
         {timesMs.length > 0 &&
           series.map(({ hue }, index) => (

@@ -44,6 +44,7 @@ export class ClusterEvents {
   /** It counts everything that can change a feed. */
   #version = 0
   #states: PartitionStates | undefined
+  #turn: Promise<void> = Promise.resolve()
   #watcherCount = 0
   #isStopped = false
 
@@ -84,12 +85,14 @@ export class ClusterEvents {
       const [cursorBootId, cursorSequence] = options.after?.split('.') ?? []
       let sequence = cursorBootId === bootId ? Number(cursorSequence) : Number.NaN
       let sent: string | undefined
+      const secondHand = new Set<string>()
       while (!signal.aborted && !this.#isStopped) {
+        await this.#takeTurn()
         const [beganMs, version] = [clock.nowMs(), this.#version]
         const isReset = !this.#log.isComplete(sequence)
         const state = this.#state(options)
         const text = JSON.stringify(state)
-        const events: ClusterEvent[] = this.#changes(isReset ? undefined : sequence, options)
+        const events: ClusterEvent[] = this.#changes(isReset ? undefined : sequence, secondHand, options)
         if (isReset || text !== sent)
           events.unshift({ type: 'snapshot', timeMs: this.#parts.wallMs(), isReset, ...state })
         sent = text
@@ -104,11 +107,24 @@ export class ClusterEvents {
     }
   }
 
-  /** The visible changes after the sequence number, or else the whole history. */
-  #changes(sequence: number | undefined, { seesTopic, seesOperations }: ClusterFeedOptions): ClusterChange[] {
-    return this.#log.after(sequence ?? 0).flatMap(({ change }) => {
-      // The leader's own account follows in a moment.
-      if (sequence !== undefined && isSecondHand(change)) return []
+  /** One feed makes a batch in each iteration of the event loop, so that many feeds cannot hold up an election. */
+  #takeTurn(): Promise<void> {
+    return (this.#turn = this.#turn.then(() => new Promise((resolve) => this.#parts.clock.soon(resolve))))
+  }
+
+  /**
+   * The visible changes after the sequence number, or else the whole history. Only the history includes followers' accounts
+   * of elections. `secondHand` remembers them, so that the leader's own account does not repeat the election.
+   */
+  #changes(
+    sequence: number | undefined,
+    secondHand: Set<string>,
+    { seesTopic, seesOperations }: ClusterFeedOptions,
+  ): ClusterChange[] {
+    if (sequence === undefined) secondHand.clear()
+    return this.#log.after(sequence ?? 0).flatMap(({ key, change }) => {
+      if (sequence !== undefined && (isSecondHand(change) || secondHand.delete(key))) return []
+      if (isSecondHand(change)) secondHand.add(key)
       if (change.type === 'operation') return seesOperations() ? change : []
       return 'topic' in change && !seesTopic(change.topic) ? [] : change
     })

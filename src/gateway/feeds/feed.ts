@@ -52,9 +52,10 @@ export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: Ab
       sink.write(piece, start >= events.length ? cursor : undefined)
     } while (start < events.length)
     // The next batch is made after the wait, so it is current and follows the caller's current rights.
-    for (let room = sink.room(); room !== undefined && !signal.aborted; room = sink.room())
-      await untilAborted(room, signal)
-    if (signal.aborted) return
+    for (let room = sink.room(); room !== undefined; room = sink.room()) {
+      if (!signal.aborted) await untilAborted(room, signal)
+      if (signal.aborted) return
+    }
   }
 }
 

@@ -176,6 +176,7 @@ test('the cluster and its brokers are shown', async (t) => {
   assert.equal(items.map(({ id }: { id: string }) => id).join(), '1,2,3')
   await api.get('/v1/brokers/2').expect(items[1])
   await api.get('/v1/brokers/9').expect(problem('not-found'))
+  await api.post('/v1/brokers/2/kill').expect(problem('not-found'))
   await api
     .get('/v1/brokers/2/stop-check')
     .expect(fields({ safe: true, partitions: { spare: 1, noSpare: 2, unknown: 0, stops: 0 } }))
