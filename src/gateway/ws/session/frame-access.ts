@@ -9,7 +9,7 @@ import type { ClientFrame, ClientFrameOf } from './session-frames.ts'
 type FrameAccess<Frame> = 'nothing' | 'subscription' | ((frame: Frame) => Need)
 
 /** A new client frame does not compile without an entry. */
-export const FRAME_ACCESS = {
+const FRAME_ACCESS = {
   auth: 'nothing',
   ping: 'nothing',
   subscribe: ({ topic, group }) => ({
