@@ -12,13 +12,14 @@ import { isLanguage, LANGUAGES, prepare, type Language } from './runner/language
 import { runScript, type ScriptRun } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
-const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--access]
+const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--access] [--snippets]
 Runs the conformance script of each client, or of those that are named, against three brokers of its own;
-then the programs in their READMEs and in docs/recipes.md.
+then the programs in their READMEs and in docs/recipes.md, and the snippets of the API reference.
 --repeat N: so often, each time with new brokers.
 --all-required: a language whose toolchain is not here fails, instead of being named.
 --groups: only the cases of consumer groups.
---access: only the cases of keys, tokens, TLS and limits.`
+--access: only the cases of keys, tokens, TLS and limits.
+--snippets: only the snippets.`
 
 /** Longer than any case waits for anything, on a busy machine too. */
 const SILENCE_MS = 180_000
@@ -40,6 +41,7 @@ async function main(): Promise<number> {
       'all-required': { type: 'boolean', default: false },
       groups: { type: 'boolean', default: false },
       access: { type: 'boolean', default: false },
+      snippets: { type: 'boolean', default: false },
     },
   })
   const languages = positionals.filter(isLanguage)
@@ -48,21 +50,25 @@ async function main(): Promise<number> {
     console.error(USAGE)
     return 2
   }
-  const isAll = !values.groups && !values.access
+  const isAll = !values.groups && !values.access && !values.snippets
   const parts = { script: isAll, groups: isAll || values.groups, access: isAll || values.access }
   const rows: Row[] = []
   for (const language of languages.length === 0 ? LANGUAGES : languages)
     rows.push(await rowOf(language, repeats, values['all-required'], parts))
-  const documentsPass = !isAll || runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
+  const ready = rows.filter(({ hasRun }) => hasRun).map(({ language }) => language)
+  const documents = [
+    ...(isAll ? ['../docs/tour.test.js', ...(ready.includes('python') ? ['recipes.js'] : [])] : []),
+    ...(isAll || values.snippets ? ['snippets/check.js'] : []),
+  ]
+  const documentsPass = runDocuments(ready, documents)
   console.log('')
   for (const { language, text } of rows) console.log(`${language.padEnd(12)}${text}`)
-  if (isAll) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
+  if (documents.length > 0) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
   return rows.some(({ isFailed }) => isFailed) || !documentsPass ? 1 : 0
 }
 
-function runDocuments(languages: readonly Language[]): boolean {
-  if (languages.length === 0) return true
-  const files = ['../docs/tour.test.js', ...(languages.includes('python') ? ['recipes.js'] : [])]
+function runDocuments(languages: readonly Language[], files: readonly string[]): boolean {
+  if (languages.length === 0 || files.length === 0) return true
   const paths = files.map((file) => fileURLToPath(new URL(file, import.meta.url)))
   const env = { ...process.env, CLIENT_LANGUAGES: languages.join(',') }
   return spawnSync(process.execPath, ['--test', '--test-reporter=spec', ...paths], { env, stdio: 'inherit' }).status === 0
