@@ -24,14 +24,18 @@ export async function bundleConsole(folder) {
   // These come first, because the page needs the name of the worker.
   const parts = await build({
     ...OPTIONS,
-    entryPoints: ['worker/worker.ts', 'shell/theme.ts', 'style/style.css', 'style/logo.svg'].map(
-      (path) => `console/${path}`,
-    ),
+    entryPoints: [
+      'worker/worker.ts',
+      'shell/theme.ts',
+      'style/style.css',
+      'style/logo.svg',
+      'docs/pages.css',
+    ].map((path) => `console/${path}`),
     loader: { '.svg': 'copy' },
   })
   const page = await build({
     ...OPTIONS,
-    entryPoints: ['console/main.tsx'],
+    entryPoints: ['console/main.tsx', 'console/docs/docs.tsx'],
     format: 'esm',
     splitting: true,
     define: { WORKER_URL: JSON.stringify(urlOf(parts, 'worker')) },
@@ -46,10 +50,14 @@ export async function bundleConsole(folder) {
   const total = [...files.values()].reduce((sum, { length }) => sum + length, 0)
   if (total > GZIP_BYTES_MAX)
     throw new Error(`The console has ${total} bytes gzipped, and the limit is ${GZIP_BYTES_MAX}.`)
-  const index = readFileSync('console/index.html', 'utf8')
-    .replace('<!-- preloads -->', preloadsOf(page, 'main'))
-    .replaceAll(/\{(main|theme|style|logo)\}/g, (_, name) => urlOf(name === 'main' ? page : parts, name))
-  files.set('index.html', gzipSync(index))
+  const filled = (path, script) =>
+    readFileSync(path, 'utf8')
+      .replace('<!-- preloads -->', preloadsOf(page, script))
+      .replace(`{${script}}`, urlOf(page, script))
+      .replaceAll(/\{(theme|style|pages|logo)\}/g, (_, name) => urlOf(parts, name))
+  files.set('index.html', gzipSync(filled('console/index.html', 'main')))
+  // The broker puts the pages of the documentation into this frame. It serves no name with two dots as a file.
+  files.set('docs.template.html', gzipSync(filled('console/docs/template.html', 'docs')))
 
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })

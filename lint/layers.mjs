@@ -100,7 +100,7 @@ export const LAYERS = {
   'gateway/feeds': [...GATEWAY_SHARED, 'trace/event.ts', 'trace/packed.ts'],
   'gateway/gate.ts': [...GATEWAY_RECORDS, 'gateway/follow'],
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
-  'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
+  'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'snippets', 'version.ts'],
   gateway: [...BASE, 'access', 'limits', 'listener', 'observability'],
 
   cli: ['types', 'access', 'listener/certificates.ts', 'partitioner.ts', 'version.ts'],
@@ -136,6 +136,7 @@ Object.assign(LAYERS, {
   '../console/groups': SCREEN,
   '../console/records': SCREEN,
   '../console/topics': [...SCREEN, ...inConsole('records', 'groups')],
+  '../console/docs': [...SCREEN, ...inConsole('shell')],
   '../console': CONSOLE_BASE,
 })
 

@@ -54,7 +54,7 @@ export function LoginScreen() {
   )
 }
 
-function LoginForm({ onDone }: { onDone?: () => void }) {
+export function LoginForm({ onDone }: { onDone?: () => void }) {
   const [key, setKey] = useState('')
   const action = useAction(() => logIn(key.trim()).then(onDone))
   const { id, url } = currentBroker.value

@@ -1,9 +1,12 @@
+import type { SearchEntry } from '../../src/types/search-entry.ts'
 import { api, body } from '../api/client.ts'
 import { SERVED } from '../api/served.ts'
 import { brokerLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
+import { rankDocs } from './rank-docs.ts'
 import { SECTIONS } from './sections.ts'
 
 const PER_KIND_MAX = 6
+const DOCS_MAX = 12
 
 export interface Match {
   readonly kind: string
@@ -55,10 +58,28 @@ const SOURCES: readonly Source[] = [
     })),
 ]
 
+let index: Promise<SearchEntry[]> | undefined
+
+/** The index is loaded at the first search, and again if that has failed. */
+async function searchDocs(text: string): Promise<Match[]> {
+  if (text === '') return []
+  index ??= fetch('/docs/search.json').then((response) => (response.ok ? response.json() : Promise.reject()))
+  const entries = await index.catch(() => void (index = undefined))
+  return rankDocs(entries ?? [], text)
+    .slice(0, DOCS_MAX)
+    .map(({ entry: { kind, title, context, href }, excerpt }) =>
+      kind === 'Manual'
+        ? { kind: context, title, href, detail: excerpt }
+        : { kind, title, href, detail: context },
+    )
+}
+
 /** A source that fails, for example for lack of a grant, has no matches. */
 export async function search(text: string, signal: AbortSignal): Promise<Match[]> {
+  const docs = searchDocs(text)
   const results = await Promise.allSettled(SOURCES.map(async (source) => source(text, signal)))
-  return results.flatMap((result) =>
+  const found = results.flatMap((result) =>
     result.status === 'fulfilled' ? result.value.slice(0, PER_KIND_MAX) : [],
   )
+  return [...found, ...(await docs)]
 }

@@ -10,6 +10,8 @@ export const SECTIONS = [
   { name: 'Docs', short: 'Docs', href: '/docs', icon: 'book', key: 'd' },
 ] as const
 
+/** Every page outside the console belongs to the documentation. */
 export function sectionOf(path: string): (typeof SECTIONS)[number] | undefined {
+  if (!path.startsWith(ROOT)) return SECTIONS.at(-1)
   return SECTIONS.findLast(({ href }) => path.startsWith(href))
 }

@@ -108,8 +108,8 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
     'Send the body with `curl --data-binary @file`: `curl -d` removes line breaks, and shells remove quotes.',
   'unknown-field': 'Correct or remove the fields that `errors` lists.',
   'invalid-field': 'Correct the fields that `errors` lists.',
-  'unknown-parameter': 'Correct or remove the parameter. See /docs for the valid names.',
-  'invalid-parameter': 'Correct the value. See /docs for the valid values.',
+  'unknown-parameter': 'Correct or remove the parameter. See /docs/api for the valid names.',
+  'invalid-parameter': 'Correct the value. See /docs/api for the valid values.',
   'invalid-offset':
     'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, time:RFC3339 or cursor:….',
   'invalid-cursor': 'Send the cursor or page token unchanged, or start again from the beginning.',
@@ -125,7 +125,7 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
     'Stop this producer. To take over again, restart it with a higher Producer-Epoch and Producer-Seq 0.',
   'topic-not-found': 'Check the name with GET /v1/topics, or create the topic with PUT.',
   'partition-not-found': 'GET /v1/topics/{topic} lists the partitions. PATCH can add more.',
-  'not-found': 'See /docs or /openapi.yaml for all endpoints. Topics are under /v1/topics.',
+  'not-found': 'See /docs/api or /openapi.yaml for all endpoints. Topics are under /v1/topics.',
   'offset-trimmed':
     'Continue at `logStart` or from=earliest. To keep records longer, raise retentionMs or retentionBytes.',
   'topic-deleted': 'Check GET /v1/topics. If the topic was created again, read it with from=earliest.',
@@ -133,7 +133,7 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'not-acceptable': 'Send `Accept: */*` to get the default format.',
   'request-timeout': 'Send the request again without pauses. On a slow connection, send smaller requests.',
   'unsupported-media-type':
-    'Use the Content-Type given in /docs. To store arbitrary bytes as one record, use POST …/records.',
+    'Use the Content-Type given in /docs/api. To store arbitrary bytes as one record, use POST …/records.',
   'upgrade-required': 'Use a WebSocket client such as wscat, or read over plain HTTP with GET …/stream.',
   'headers-too-large':
     'In a browser the cause is usually cookies, which all ports of a host share: clear them, or use another ' +

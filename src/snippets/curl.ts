@@ -1,5 +1,6 @@
 import { base64Of, decoded, given, KEY_VARIABLE, urlOf, type Call } from './call.ts'
 
+const KEY_HEADER = `-H "Authorization: Bearer $${KEY_VARIABLE}"`
 const LINE_MAX = 80
 /** Linux limits one argument to 128 KiB, and a character takes up to three bytes. */
 const ARGUMENT_MAX = 40_000
@@ -14,7 +15,7 @@ export function curlOf(call: Call): string {
   if (call.isStream === true) command.push('-N')
   if (method !== (body === undefined ? 'GET' : 'POST')) command.push('-X', method)
   const parts = [[...command, shellWord(urlOf(call))].join(' ')]
-  if (call.needsKey === true) parts.push(`-H "Authorization: Bearer $${KEY_VARIABLE}"`)
+  if (call.needsKey === true) parts.push(KEY_HEADER)
   // curl drops a header that ends in a colon, and sends one that ends in a semicolon as empty.
   for (const [name, value] of given(call.headers))
     parts.push(`-H ${shellWord(value === '' ? `${name};` : `${name}: ${value}`)}`)
@@ -23,6 +24,12 @@ export function curlOf(call: Call): string {
     return `echo ${base64Of(body)} | base64 --decode |\n  ${joined([...parts, '--data-binary @-'])}`
   // After -d, a leading @ would name a file.
   return joined([...parts, `${body.startsWith('@') ? '--data-raw' : '-d'} ${shellWord(body)}`])
+}
+
+/** The command for a WebSocket, which most builds of curl do not speak. */
+export function wscatOf(call: Call): string {
+  const url = shellWord(urlOf(call).replace(/^http/, 'ws'))
+  return joined([`npx wscat -c ${url}`, ...(call.needsKey === true ? [KEY_HEADER] : [])])
 }
 
 function joined(parts: readonly string[]): string {

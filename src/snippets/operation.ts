@@ -1,5 +1,5 @@
-import { headerOf, urlOf, type Call } from './call.ts'
-import { curlOf, shellWord } from './curl.ts'
+import { headerOf, type Call } from './call.ts'
+import { curlOf, wscatOf } from './curl.ts'
 import * as go from './go.ts'
 import * as java from './java.ts'
 import type { Language } from './languages.ts'
@@ -43,10 +43,4 @@ export function operationSnippet(language: Language, call: Call, signature: Sign
 function linesOf({ body }: Call): RecordInput[] {
   const lines = typeof body === 'string' ? body.trim().split('\n') : []
   return lines.map((line) => JSON.parse(line) as RecordInput)
-}
-
-/** Most builds of curl do not speak WebSocket. */
-function wscatOf(call: Call): string {
-  const key = call.needsKey === true ? ' \\\n  -H "Authorization: Bearer $SYNOD_KEY"' : ''
-  return `npx wscat -c ${shellWord(urlOf(call).replace(/^http/, 'ws'))}${key}`
 }

@@ -42,7 +42,7 @@ export function validateBody<Schema extends z.ZodObject>(
 
 function valueHint(issue: z.core.$ZodIssue | undefined): string {
   if (issue?.code !== 'invalid_value' || typeof issue.input !== 'string')
-    return 'See /docs for the valid values.'
+    return 'See /docs/api for the valid values.'
   return unknownWordHint(issue.path.join('.'), issue.input, issue.values.map(String))
 }
 

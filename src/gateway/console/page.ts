@@ -28,13 +28,17 @@ export function servedOf({ ports: { cluster }, options }: GatewayContext): Serve
 /** A page may load only this broker's files, and may connect only to the cluster's members. */
 function policyOf({ brokers }: Served): string {
   const origins = brokers.flatMap(({ url }) => POLICY_ORIGIN.exec(url) ?? [])
+  return pagePolicy([...origins, ...origins.map((origin) => origin.replace('http', 'ws'))])
+}
+
+export function pagePolicy(connectSources: readonly string[]): string {
   return [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "worker-src 'self'",
     "img-src 'self' blob:",
-    ["connect-src 'self'", ...origins, ...origins.map((origin) => origin.replace('http', 'ws'))].join(' '),
+    ["connect-src 'self'", ...connectSources].join(' '),
     "frame-ancestors 'none'",
     "base-uri 'none'",
     "form-action 'none'",
@@ -43,7 +47,7 @@ function policyOf({ brokers }: Served): string {
 }
 
 /**
- * Sends a built file. Its name contains its hash, so browsers may keep it. Pages and the worker carry the list of
+ * Sends a built file. If its name contains its hash, browsers may keep it. Pages and the worker carry the list of
  * members, so browsers must revalidate those.
  */
 export function sendBuiltFile(
@@ -55,18 +59,19 @@ export function sendBuiltFile(
   const extension = name.slice(name.lastIndexOf('.') + 1)
   const served = servedOf(context)
   const isPage = extension === 'html'
+  const isHashed = /-\w{8}\./.test(name)
   const isGzipped =
     !isPage && /\bgzip\b(?!;\s*q=0(?:\.0*)?(?:,|$))/.test(request.headers['accept-encoding'] ?? '')
   const facts = JSON.stringify(served).replaceAll(/["&<]/g, (character) => `&#${character.charCodeAt(0)};`)
   const etag = `W/"${createHash('sha1')
-    .update(isPage ? gzipped : name)
+    .update(isHashed ? name : gzipped)
     .update(facts)
     .digest('base64url')}"`
   const headers = {
     'Content-Type': TYPES[extension],
     'Content-Security-Policy': policyOf(served),
     'Referrer-Policy': 'no-referrer',
-    'Cache-Control': isPage || name.startsWith('worker-') ? 'no-cache' : 'max-age=31536000, immutable',
+    'Cache-Control': !isHashed || name.startsWith('worker-') ? 'no-cache' : 'max-age=31536000, immutable',
     ETag: etag,
     Vary: 'Origin, Accept-Encoding',
     ...(isGzipped ? { 'Content-Encoding': 'gzip' } : {}),

@@ -7,11 +7,11 @@ import { openapiDocument } from './document.ts'
 
 const REFERENCE = '#/components/schemas/'
 
-const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
-const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
+export const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
+export const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
 
 /** A session, frame by frame; test/conformance/examples.test.ts sends them. */
-const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
+export const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   subscribe: {
     type: 'subscribe',
     id: '1',
@@ -31,6 +31,14 @@ const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   auth: { type: 'auth', id: '7', token: 'the-key-or-token' },
 }
 
+export const SESSION_DESCRIPTION =
+  'A session carries many subscriptions and produce requests on one WebSocket. The broker’s first frame is ' +
+  '`welcome`. If the session needs credentials and its handshake had none, the client sends `auth` before that. ' +
+  'Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +
+  'In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), ' +
+  'then the raw record values. In client frames, an optional field that is null counts as omitted.' +
+  ` Clients must accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`).`
+
 function exampleOf(name: string): object {
   const payload = CLIENT_EXAMPLES[name as keyof typeof CLIENT_FRAMES] as object | undefined
   return payload === undefined ? {} : { examples: [{ name, payload }] }
@@ -43,13 +51,7 @@ export function asyncapiDocument(): object {
     info: {
       title: 'Synod sessions',
       version: VERSION,
-      description:
-        'A session carries many subscriptions and produce requests on one WebSocket. The broker’s first frame is ' +
-        '`welcome`. If the session needs credentials and its handshake had none, the client sends `auth` before that. ' +
-        'Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +
-        'In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), ' +
-        'then the raw record values. In client frames, an optional field that is null counts as omitted.' +
-        ` Clients must accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`).`,
+      description: SESSION_DESCRIPTION,
       license: { name: 'Apache-2.0', url: 'https://www.apache.org/licenses/LICENSE-2.0' },
       contact: { name: 'Synod' },
       tags: [{ name: 'records', description: 'Producing and reading' }],

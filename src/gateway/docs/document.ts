@@ -11,32 +11,36 @@ import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '..
 
 const OPTIONAL_CREDENTIALS = [{ bearer: [] }, {}]
 
+export const DESCRIPTION =
+  'A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any ' +
+  'broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the ' +
+  'error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this ' +
+  'reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its ' +
+  'description gives null a meaning.'
+
+export const TAGS = [
+  { name: 'topics', description: 'Topics and their partitions' },
+  { name: 'records', description: 'Producing and reading' },
+  { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
+  { name: 'cluster', description: 'The cluster and its brokers' },
+  { name: 'operations', description: 'Long-running changes to replica placement' },
+  { name: 'access', description: 'Keys, tokens, and the identity of the caller' },
+  { name: 'management', description: 'Probes, metrics and this document' },
+]
+
 const INFO = {
   openapi: '3.1.0',
   info: {
     title: 'Synod',
     version: VERSION,
-    description:
-      'A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any ' +
-      'broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the ' +
-      'error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this ' +
-      'reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its ' +
-      'description gives null a meaning.',
+    description: DESCRIPTION,
     license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     contact: { name: 'Synod' },
   },
   servers: [{ url: '/', description: 'The broker that serves this document' }],
   // A cluster may be open, or give grants to anonymous callers.
   security: OPTIONAL_CREDENTIALS,
-  tags: [
-    { name: 'topics', description: 'Topics and their partitions' },
-    { name: 'records', description: 'Producing and reading' },
-    { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
-    { name: 'cluster', description: 'The cluster and its brokers' },
-    { name: 'operations', description: 'Long-running changes to replica placement' },
-    { name: 'access', description: 'Keys, tokens, and the identity of the caller' },
-    { name: 'management', description: 'Probes, metrics and this document' },
-  ],
+  tags: TAGS,
 }
 
 export function openapiDocument(endpoints: readonly Endpoint[]): object {
@@ -61,9 +65,13 @@ function withAccess({ access, ...route }: Route): RouteConfig {
   if (access === 'public') return { ...route, security: [] }
   const responses = withProblems(route.responses, ACCESS_CODES)
   if (access === 'anyone') return { ...route, responses, security: OPTIONAL_CREDENTIALS }
-  const needs =
-    access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
-  return { ...route, responses, description: `${route.description} Needs ${needs}.` }
+  return { ...route, responses, description: `${route.description} Needs ${needsText(access)}.` }
+}
+
+/** What a caller needs, or undefined if anyone may call. */
+export function needsText(access: Route['access']): string | undefined {
+  if (access === 'public' || access === 'anyone') return undefined
+  return access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
 }
 
 function grantsText(alternatives: readonly (readonly Right[])[]): string {

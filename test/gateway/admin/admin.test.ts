@@ -197,7 +197,7 @@ test('the API documents are served, with the broker’s version', async (t) => {
   await api.get('/openapi.json').expect(fields({ openapi: '3.1.0' }))
   await api.get('/asyncapi.json').expect(fields({ asyncapi: '3.0.0' }))
   await api.get('/openapi.yaml').expect(/^openapi: 3.1.0\n/)
-  await api.get('/docs').expect(new RegExp(`<h1>Synod API ${VERSION}<`))
+  await api.get('/docs/api').expect(new RegExp(`^# Synod API ${VERSION}\n`))
 })
 
 test('trimming a partition returns the new log start', async (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { html, prose } from '../../../src/gateway/docs/html.ts'
+import { html, prose } from '../../../src/gateway/docs/site/html.ts'
 
 describe('html', () => {
   test('escapes values in text and attributes, and never twice', () => {

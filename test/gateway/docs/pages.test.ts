@@ -1,16 +1,24 @@
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
 import { describe, test } from 'node:test'
 
 import { ERROR_CODES } from '../../../src/errors.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 
-const PAGES = ['/docs', '/', '/problems', ...ERROR_CODES.map((code) => `/problems/${code}`)]
+const PAGES = [
+  '/',
+  '/docs',
+  '/docs/tour',
+  '/docs/api',
+  '/docs/api/frames',
+  '/docs/api/getTopic',
+  '/problems',
+  ...ERROR_CODES.map((code) => `/problems/${code}`),
+]
 
 describe('documentation pages', () => {
-  test('exist for every code, as HTML, Markdown and JSON', async (t) => {
+  test('exist as HTML, Markdown and JSON', async (t) => {
     const { api } = await openGateway(t)
-    for (const page of PAGES.slice(1))
+    for (const page of PAGES)
       for (const type of ['text/html', 'text/markdown', 'application/json']) {
         const response = await api
           .get(page)
@@ -21,15 +29,19 @@ describe('documentation pages', () => {
       }
   })
 
-  test('have a policy that allows only their inline style', async (t) => {
+  test('run only the broker’s own scripts and styles, and may connect to any host', async (t) => {
     const { api } = await openGateway(t)
-    for (const page of ['/', '/docs', '/problems', '/problems/no-leader']) {
+    for (const page of ['/', '/docs/tour', '/docs/api/getTopic', '/problems/no-leader']) {
       const { headers, text } = await api.get(page).accept('html').expect('X-Content-Type-Options', 'nosniff')
-      const styles = [...text.matchAll(/<style>([^]*?)<\/style>/g)]
-      assert.equal(styles.length, 1)
-      const hash = createHash('sha256').update(styles[0]![1]!).digest('base64')
-      const policy = `default-src 'none'; connect-src http: https: ws: wss:; style-src 'sha256-${hash}'`
-      assert.ok(headers['content-security-policy']?.startsWith(policy), page)
+      const policy = String(headers['content-security-policy']).split('; ')
+      for (const rule of [
+        "default-src 'none'",
+        "script-src 'self'",
+        "style-src 'self'",
+        "connect-src 'self' http: https: ws: wss:",
+      ])
+        assert.ok(policy.includes(rule), `${page}: ${rule}`)
+      assert.doesNotMatch(text, /<style|<script>|<[^>]* (?:style|on\w+)=/)
     }
   })
 
@@ -39,7 +51,7 @@ describe('documentation pages', () => {
       const first = await api
         .get(page)
         .expect('ETag', /^"[\da-f]{40}"$/)
-        .expect('Cache-Control', 'max-age=300')
+        .expect('Cache-Control', 'no-cache')
         .expect('Vary', /^Origin/)
       await api.get(page).set('If-None-Match', first.get('ETag')!).expect(304)
     }
@@ -51,13 +63,14 @@ describe('documentation pages', () => {
     const { api, call, refused } = await openGateway(t)
     const { hint } = await refused('not-found', 'GET', '/problems/no-leder')
     assert.equal(hint, 'Did you mean /problems/no-leader?')
+    assert.equal((await refused('not-found', 'GET', '/docs/tour.md')).hint, 'Did you mean /docs/tour?')
     await api.get('/problems/toString').expect(problem('not-found'))
     await refused('not-acceptable', 'GET', '/problems/no-leader', { headers: { accept: 'image/png' } })
     await api.get('/docs?x=1').expect(problem('unknown-parameter'))
     const { allow } = await refused('method-not-allowed', 'POST', '/docs')
     assert.deepEqual(allow, ['GET', 'HEAD', 'OPTIONS'])
     assert.equal((await call('OPTIONS', '/problems')).headers.get('allow'), 'GET, HEAD, OPTIONS')
-    const head = await call('HEAD', '/docs')
+    const head = await call('HEAD', '/docs/operations')
     assert.equal(head.text, '')
     assert.ok(Number(head.headers.get('content-length')) > 10_000)
   })
@@ -71,7 +84,7 @@ describe('documentation pages', () => {
     assert.equal(store, `curl -d hello http://${host}/v1/topics/greetings/records`)
     assert.equal(read, `curl -N 'http://${host}/v1/topics/greetings/stream?from=earliest'`)
     const addresses = [...text.matchAll(/^- (.*?): /gm)].map(([, path = '']) => path)
-    assert.equal(addresses.length, 6)
+    assert.equal(addresses.length, 7)
     for (const path of addresses) assert.equal((await fetch(url + path)).status, 200, path)
   })
 

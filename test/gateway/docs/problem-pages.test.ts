@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 
 import { ERROR_CODES } from '../../../src/errors.ts'
 import { problemSchema } from '../../../src/gateway/api/schemas.ts'
-import { problemIndex, problemPage } from '../../../src/gateway/docs/problem-pages.ts'
+import { problemIndex, problemPage } from '../../../src/gateway/docs/site/problem-pages.ts'
 import { PROBLEMS } from '../../../src/gateway/problem.ts'
 
 const SECTIONS = ['What happened', 'What to do', 'Is it safe to retry?', 'Example']
@@ -25,10 +25,10 @@ describe('the page of a problem', () => {
     test(`says of ${code} what happened, what to do, whether to retry, and shows one`, () => {
       const forms = problemPage(code)
       for (const section of SECTIONS) {
-        assert.ok(forms.html.includes(`<h2>${section}</h2>`), section)
+        assert.ok(forms.article().html.includes(`>${section}</a></h2>`), section)
         assert.ok(forms.markdown.includes(`\n## ${section}\n`), section)
       }
-      const page = JSON.parse(forms.json) as PageJson
+      const page = forms.json as PageJson
       assert.equal(page.code, code)
       assert.ok(page.happened.length > 30 && page.todo.length > 20)
       assert.equal(page.retry.startsWith('Yes.'), PROBLEMS[code].retryable)
@@ -38,11 +38,11 @@ describe('the page of a problem', () => {
     })
 
   test('is listed in the index, which has no other entries', () => {
-    const { html, markdown, json } = problemIndex()
-    const { items } = JSON.parse(json) as { items: { code: string; status: number }[] }
+    const { article, markdown, json } = problemIndex()
+    const { items } = json as { items: { code: string; status: number }[] }
     assert.deepEqual(items.map(({ code }) => code).sort(), [...ERROR_CODES].sort())
     for (const code of ERROR_CODES) {
-      assert.ok(html.includes(`href="/problems/${code}"`))
+      assert.ok(article().html.includes(`href="/problems/${code}"`))
       assert.ok(markdown.includes(`(/problems/${code})`))
     }
   })

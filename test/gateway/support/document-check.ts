@@ -7,7 +7,7 @@ import { COMMON_CODES } from '../../../src/gateway/api/responses.ts'
 import { problemSchema } from '../../../src/gateway/api/schemas.ts'
 
 const table = new RouteTable(ENDPOINTS)
-const PAGES = /^\/(?:docs|problems(?:\/[\w-]+)?)?$/
+const PAGES = /^\/(?:(?:docs|problems)(?:\/[\w.-]+)*)?$/
 
 interface SeenResponse {
   readonly status: number

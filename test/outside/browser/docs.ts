@@ -5,11 +5,11 @@ const PHONE = { width: 390, height: 844 }
 const DESK = { width: 1280, height: 800 }
 /** True once the page has rendered the API reference. */
 const IS_SHOWN = `document.body.innerText.includes('/v1/topics')`
-const IDS_NOT_VISIBLE = `((ids) => ids.filter((id) => !document.getElementById(id)?.checkVisibility()))`
+const IDS_NOT_VISIBLE = `((ids) => ids.filter((id) => !document.querySelector('main [href="/docs/api/' + id + '"]')?.checkVisibility()))`
 /** Whether an injected script runs. The page's security policy must forbid that. */
 const RUNS_A_SCRIPT = `{
   const script = document.createElement('script')
-  script.textContent = 'globalThis.hasRun = true'
+  script.append('globalThis.hasRun = true')
   document.body.append(script)
   globalThis.hasRun === true
 }`
@@ -27,7 +27,7 @@ export async function lookAtDocs(browser: Browser, url: string): Promise<string>
   try {
     for (const size of [DESK, PHONE]) {
       await page.setViewportSize(size)
-      await page.goto(`${url}/docs`)
+      await page.goto(`${url}/docs/api`)
       await page.waitForFunction(IS_SHOWN)
       const overflow = await page.evaluate<number>(
         'document.documentElement.scrollWidth - document.documentElement.clientWidth',

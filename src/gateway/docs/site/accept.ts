@@ -1,4 +1,4 @@
-import { SynodError } from '../../errors.ts'
+import { SynodError } from '../../../errors.ts'
 
 /**
  * The offered type that the Accept header prefers (RFC 9110, 12.5.1). The first one wins a tie. Errors:

@@ -1,4 +1,4 @@
-import type { ErrorCode, ErrorFacts } from '../../errors.ts'
+import type { ErrorCode, ErrorFacts } from '../../../errors.ts'
 
 /** The explanation on each code's page. The advice on that page is the code's hint in problem.ts. */
 export const CAUSES: Readonly<Record<ErrorCode, string>> = {

@@ -1,0 +1,47 @@
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { highlight } from '../../src/snippets/highlight.ts'
+import type { Progress } from './exchange.ts'
+
+export function Outcome({ isOpen, status, summary, tookMs, headers, body, isCut }: Progress) {
+  const output = useRef<HTMLPreElement>(null)
+  useLayoutEffect(() => void (isOpen && output.current?.scrollTo(0, output.current.scrollHeight)), [body])
+  const isJson = headers.some(([name, value]) => name === 'content-type' && /[/+]json\b/.test(value))
+  const tokens = highlight(
+    isJson ? indented(body) : body,
+    /^(?:[<>] )?\{|^data: \{/m.test(body) ? 'json' : '',
+  )
+  return (
+    <div class="outcome">
+      <p role="status">
+        <b class={(status ?? 0) >= 400 ? 'trouble' : ''}>
+          {status} {summary}
+        </b>{' '}
+        <span class="faint">
+          {tookMs !== undefined && `after ${tookMs} ms`}
+          {isOpen && status !== undefined && ', still open'}
+          {isCut && ', shortened'}
+        </span>
+      </p>
+      {body !== '' && (
+        <pre ref={output} tabIndex={0}>
+          {tokens.map(({ kind, text }) => (kind === '' ? text : <span class={kind}>{text}</span>))}
+        </pre>
+      )}
+      {headers.length > 0 && (
+        <details open={body === '' && !isOpen}>
+          <summary>Headers</summary>
+          <pre>{headers.map(([name, value]) => `${name}: ${value}\n`)}</pre>
+        </details>
+      )}
+    </div>
+  )
+}
+
+/** Indents JSON, unless that would round one of its numbers. */
+export function indented(text: string): string {
+  try {
+    return /\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2)
+  } catch {
+    return text
+  }
+}

@@ -1,0 +1,121 @@
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { Call } from '../../src/snippets/call.ts'
+import { curlOf, wscatOf } from '../../src/snippets/curl.ts'
+import { exampleCall } from '../../src/snippets/examples.ts'
+import type { Operation } from '../../src/snippets/openapi.ts'
+import { needsLogin } from '../api/caller.ts'
+import { SERVED } from '../api/served.ts'
+import { LoginForm } from '../shell/account.tsx'
+import { Button, CodeLine } from '../ui/controls.tsx'
+import { Confirm, Dialog } from '../ui/dialog.tsx'
+import { CallFields, TextInput } from './call-fields.tsx'
+import { startExchange, type Exchange, type Progress } from './exchange.ts'
+import { indented, Outcome } from './outcome.tsx'
+
+/** The broker writes this into an operation's page. */
+export interface Trial {
+  readonly operation: Operation
+  readonly needsKey: boolean
+}
+
+/** These only add something. Every other change asks first, so a new operation is safe by default. */
+const HARMLESS = [
+  'produceRecord',
+  'produceBatch',
+  'ingestRecords',
+  'createTopic',
+  'createToken',
+  'createTicket',
+]
+const FIRST_KEY_WARNING =
+  'After the first key, the cluster rejects callers without one. Save the key from the response.'
+const FIRST_FRAME = {
+  type: 'subscribe',
+  id: '1',
+  sid: 'a',
+  topic: 'orders',
+  from: 'earliest',
+  credit: { records: 100, bytes: 1_048_576 },
+}
+
+export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () => void }) {
+  const { operationId, method, summary, responses } = operation
+  const isSocket = '101' in responses
+  const example = exampleCall(operation, location.origin)
+  const body = typeof example.body === 'string' ? indented(example.body) : undefined
+  const [call, setCall] = useState<Call>({ ...example, body, needsKey })
+  const [progress, setProgress] = useState<Progress | undefined>(undefined)
+  const [isAsking, setAsking] = useState(false)
+  const exchange = useRef<Exchange | undefined>(undefined)
+  useEffect(() => () => exchange.current?.stop(), [])
+
+  const start = (): void => void (exchange.current = startExchange(call, isSocket, setProgress))
+  const isOpen = progress?.isOpen === true
+  const isRefused = method !== 'GET' && SERVED.mode !== 'on'
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (isOpen) exchange.current?.stop()
+    else if (method === 'GET' || HARMLESS.includes(operationId)) start()
+    else setAsking(true)
+  }
+  return (
+    <Dialog label={`Try it: ${summary}`} class="try-it" onClose={onClose}>
+      <form class="stack" onSubmit={submit}>
+        <h2>{summary}</h2>
+        <CallFields operation={operation} example={example} call={call} onChange={setCall} />
+        <div class="row">
+          <Button type="submit" look={isOpen ? '' : 'primary'} disabled={isRefused}>
+            {isOpen ? 'Stop' : isSocket ? 'Connect' : 'Send'}
+          </Button>
+          <Button onClick={onClose}>Close</Button>
+          {isRefused && (
+            <span class="refusal">This broker’s pages are read-only. Copy the command instead.</span>
+          )}
+        </div>
+        {operationId === 'openSession' && isOpen && progress.status !== undefined && SERVED.mode === 'on' && (
+          <FrameField onSend={(frame) => exchange.current?.send?.(frame)} />
+        )}
+      </form>
+      <div class="stack">
+        <CodeLine code={isSocket ? wscatOf(call) : curlOf(call)} />
+        {needsKey && needsLogin.value && (
+          <>
+            <p>This cluster asks for a key. Log in to make the call with its grants.</p>
+            <LoginForm />
+          </>
+        )}
+        {progress ? (
+          <Outcome {...progress} />
+        ) : (
+          <p class="faint">The call goes to this cluster, and its response appears here.</p>
+        )}
+      </div>
+      {isAsking && (
+        <Confirm
+          title={`${summary}?`}
+          verb="Send the request"
+          command={curlOf(call)}
+          act={async () => start()}
+          onClose={() => setAsking(false)}
+        >
+          <p>This request changes the real cluster at {location.host}. You may not be able to undo it.</p>
+          {operationId === 'createKey' && !needsKey && <p>{FIRST_KEY_WARNING}</p>}
+        </Confirm>
+      )}
+    </Dialog>
+  )
+}
+
+function FrameField({ onSend }: { onSend: (frame: string) => void }) {
+  const [frame, setFrame] = useState(JSON.stringify(FIRST_FRAME, null, 2))
+  return (
+    <>
+      <TextInput label="Frame" value={frame} onInput={setFrame} />
+      <div>
+        <Button look="primary" onClick={() => onSend(frame)}>
+          Send the frame
+        </Button>
+      </div>
+    </>
+  )
+}
