@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { startDev } from '../support/dev-cluster.ts'
+import { within } from '../support/eventually.ts'
+import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { ask, flights, produceFlights } from './support/sample-data.ts'
+
+const BATCH = 1_000
+
+test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
+  const browser = await startBrowser(t)
+  const cluster = await startDev(t, { args: ['--no-restart'] })
+  const { url } = cluster.broker('2')
+  await ask(url, 'PUT /v1/topics/flights', { partitions: 6 })
+  // A tail with a filter never skips, however slow the machine is.
+  const page = await openPage(t, browser, `${cluster.broker('1').url}/console/topics/flights#filter=delay>60`)
+  const all = flights()
+  const produce = (first: number) =>
+    within(20_000, () => produceFlights(url, all.slice(first, first + BATCH), { 'Idempotency-Key': `from-${first}` }))
+
+  await t.test('a tail counts each of 20,000 flights once, although its broker is killed meanwhile', async () => {
+    await page.getByRole('button', { name: /^Live/ }).waitFor()
+    await produce(0)
+    await page.getByText(/^1,000 records received/).waitFor()
+    for (let first = BATCH; first < all.length; first += BATCH) {
+      const produced = produce(first)
+      if (first === all.length / 2) cluster.kill('1')
+      await produced
+    }
+    const late = all.filter(({ delay }) => delay > 60).length.toLocaleString('en')
+    await page.getByText(`20,000 records received, ${late} found`).waitFor()
+    await page.getByText(/^Broker 1 does not respond. This page continues with broker [23].$/).waitFor()
+  })
+
+  await t.test('screens that were not opened before still work, and tell of the failover', async () => {
+    await page.getByRole('link', { name: 'Overview' }).click()
+    await page.getByRole('heading', { name: 'Broker 1 is down. Writes continue.' }).waitFor()
+    await page.getByText(/had (?:a new leader after|new leaders within) [\d.]+ m?s/).waitFor()
+    assert.deepEqual(await accessibilityFindings(page), [])
+  })
+
+  await t.test('without a majority, stored records can still be read', async () => {
+    cluster.kill('2')
+    await page.getByRole('heading', { name: 'Writes have stopped. There is no majority.' }).waitFor()
+    await page.getByText('This page continues with broker 3.').waitFor()
+    await page.getByRole('link', { name: 'flights', exact: true }).first().click()
+    await page.getByRole('columnheader', { name: 'destination' }).waitFor()
+  })
+
+  await t.test('without any broker, the last data stays and says how old it is', async () => {
+    await page.getByRole('navigation').getByRole('link', { name: 'Topics' }).click()
+    await page.getByRole('link', { name: 'flights', exact: true }).waitFor()
+    cluster.kill('3')
+    await page.getByText('No broker responds.').waitFor()
+    await page.getByText(/^As of \d+ s ago/).waitFor()
+    await page.getByRole('link', { name: 'flights', exact: true }).waitFor()
+    await page.getByRole('link', { name: 'Learn Paxos' }).click()
+    await page.getByRole('heading', { name: 'Elect a leader' }).waitFor()
+  })
+})
