@@ -6,19 +6,15 @@ import { search, type Match } from './search.ts'
 
 const TYPING_MS = 80
 
-export function Finder({ onClose }: { onClose: () => void }) {
-  const [text, setText] = useState('')
+/** The latest matches, and the text that they belong to. */
+function useMatches(text: string) {
   const [found, setFound] = useState<{ text?: string; matches: readonly Match[] }>({ matches: [] })
-  const [selected, setSelected] = useState(0)
-  const [isEntered, setEntered] = useState(false)
-  const { matches } = found
   useEffect(() => {
     const abort = new AbortController()
     const run = async (): Promise<void> => {
       const result = await search(text.trim(), abort.signal)
       if (abort.signal.aborted) return
       setFound({ text, matches: result })
-      setSelected(0)
     }
     const timer = setTimeout(() => void run(), TYPING_MS)
     return () => {
@@ -26,6 +22,15 @@ export function Finder({ onClose }: { onClose: () => void }) {
       clearTimeout(timer)
     }
   }, [text])
+  return found
+}
+
+export function Finder({ onClose }: { onClose: () => void }) {
+  const [text, setText] = useState('')
+  const found = useMatches(text)
+  const [selected, setSelected] = useState(0)
+  const [isEntered, setEntered] = useState(false)
+  const { matches } = found
   // A fast typist presses Enter before the matches of the last letter arrive.
   useEffect(() => {
     if (!isEntered || found.text !== text) return
@@ -60,7 +65,10 @@ export function Finder({ onClose }: { onClose: () => void }) {
           autocomplete="off"
           spellcheck={false}
           value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
+          onInput={({ currentTarget }) => {
+            setText(currentTarget.value)
+            setSelected(0)
+          }}
           onKeyDown={onKeyDown}
         />
       </div>

@@ -16,21 +16,26 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
   const page = await openPage(t, browser, `${cluster.broker('1').url}/console/topics/flights#filter=delay>60`)
   const all = flights()
   const produce = (first: number) =>
-    within(20_000, () => produceFlights(url, all.slice(first, first + BATCH), { 'Idempotency-Key': `from-${first}` }))
+    within(20_000, () =>
+      produceFlights(url, all.slice(first, first + BATCH), { 'Idempotency-Key': `from-${first}` }),
+    )
 
-  await t.test('a tail counts each of 20,000 flights once, although its broker is killed meanwhile', async () => {
-    await page.getByRole('button', { name: /^Live/ }).waitFor()
-    await produce(0)
-    await page.getByText(/^1,000 records received/).waitFor()
-    for (let first = BATCH; first < all.length; first += BATCH) {
-      const produced = produce(first)
-      if (first === all.length / 2) cluster.kill('1')
-      await produced
-    }
-    const late = all.filter(({ delay }) => delay > 60).length.toLocaleString('en')
-    await page.getByText(`20,000 records received, ${late} found`).waitFor()
-    await page.getByText(/^Broker 1 does not respond. This page continues with broker [23].$/).waitFor()
-  })
+  await t.test(
+    'a tail counts each of 20,000 flights once, although its broker is killed meanwhile',
+    async () => {
+      await page.getByRole('button', { name: /^Live/ }).waitFor()
+      await produce(0)
+      await page.getByText(/^1,000 records received/).waitFor()
+      for (let first = BATCH; first < all.length; first += BATCH) {
+        const produced = produce(first)
+        if (first === all.length / 2) cluster.kill('1')
+        await produced
+      }
+      const late = all.filter(({ delay }) => delay > 60).length.toLocaleString('en')
+      await page.getByText(`20,000 records received, ${late} found`).waitFor()
+      await page.getByText(/^Broker 1 does not respond. This page continues with broker [23].$/).waitFor()
+    },
+  )
 
   await t.test('screens that were not opened before still work, and tell of the failover', async () => {
     await page.getByRole('link', { name: 'Overview' }).click()

@@ -25,7 +25,9 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
     assert.deepEqual(await accessibilityFindings(page), [])
     await logIn(reader.key)
     await page.getByText('5 records received').waitFor()
-    const kept = await page.evaluate<string>('JSON.stringify([localStorage, sessionStorage, document.cookie])')
+    const kept = await page.evaluate<string>(
+      'JSON.stringify([localStorage, sessionStorage, document.cookie])',
+    )
     assert.doesNotMatch(kept, /synod_/)
   })
 

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDev } from '../support/dev-cluster.ts'
-import { accessibilityFindings, DESKTOP, openPage, PHONE, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  DESKTOP,
+  layoutFindings,
+  openPage,
+  PHONE,
+  startBrowser,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { createSampleData } from './support/sample-data.ts'
 
 /** Each screen, and an element that appears only with its data. */
@@ -46,7 +54,7 @@ test('every screen', WITH_BROWSER, async (t) => {
         assert.deepEqual(await accessibilityFindings(page), [], `${viewport.width} px, ${colorScheme}`)
       }
       await page.setViewportSize(ZOOMED)
-      assert.deepEqual(await accessibilityFindings(page, { isLayoutOnly: true }), [], '400 %')
+      assert.deepEqual(await layoutFindings(page), [], '400 %')
     })
 
   await t.test('the keyboard reaches a topic, a record and the theme', async () => {

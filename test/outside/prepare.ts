@@ -41,9 +41,9 @@ export function goProgram(name: string, versionedPackage: string): string {
   return program
 }
 
-/** The path of Chromium. */
-export function chromiumProgram(): string {
-  return runScript('chromium.sh')
+/** Does nothing if Chromium is there. */
+export function installChromium(): void {
+  runScript('chromium.sh')
 }
 
 /** The path of a program from Debian or conda-forge. */

@@ -36,7 +36,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string, 
     ...(access === 'open'
       ? [
           outColors.cyan(`  npx wscat -c '${socket}?from=earliest'`),
-          `In the developer tools of a browser at ${first.url}:`,
+          `In your browser’s developer tools, at ${first.url}/docs:`,
           outColors.cyan(
             `  new WebSocket('${socket}?from=earliest').onmessage = (event) => console.log(event.data)`,
           ),

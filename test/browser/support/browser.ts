@@ -5,13 +5,17 @@ import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
 
-const CHROMIUM = ['chromium', 'chromium-browser', 'google-chrome']
-  .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
-  .find((path) => existsSync(path))
+const findChromium = (): string | undefined =>
+  ['chromium', 'chromium-browser', 'google-chrome']
+    .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
+    .find((path) => existsSync(path))
 
 /** Options for `test`. Without Chromium the test is skipped, except in CI, where it fails. */
 export const WITH_BROWSER = {
-  skip: CHROMIUM === undefined && process.env['NEEDS_BROWSER'] === undefined && 'Chromium is not installed.',
+  skip:
+    findChromium() === undefined &&
+    process.env['NEEDS_BROWSER'] === undefined &&
+    'Chromium is not installed.',
 }
 
 export const DESKTOP = { width: 1440, height: 900 }
@@ -19,9 +23,10 @@ export const PHONE = { width: 390, height: 844 }
 
 /** Headless, and without background networking, so that it contacts only this machine. */
 export function launchBrowser(): Promise<Browser> {
-  assert.ok(CHROMIUM !== undefined, 'Chromium is not installed. On Debian: apt-get install chromium.')
+  const executablePath = findChromium()
+  assert.ok(executablePath !== undefined, 'Chromium is not installed. On Debian: apt-get install chromium.')
   return chromium.launch({
-    executablePath: CHROMIUM,
+    executablePath,
     // Root may not use the sandbox, and the pages are our own.
     args: ['--no-sandbox', '--disable-background-networking', '--disable-component-update'],
   })
@@ -71,16 +76,22 @@ export async function openPage(
   return page
 }
 
-/** The findings of axe for WCAG 2.2 AA and its best practices, and whether the page scrolls sideways. */
+/** The findings of axe for WCAG 2.2 AA and its best practices, and those of `layoutFindings`. */
 export async function accessibilityFindings(page: Page): Promise<string[]> {
   if (await page.evaluate<boolean>('typeof axe === "undefined"'))
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
-  return page.evaluate<string[]>(`(async () => {
+  const findings = await page.evaluate<string[]>(`(async () => {
     await Promise.allSettled(document.querySelector('dialog')?.getAnimations().map(({ finished }) => finished) ?? [])
     const { violations } = await axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })
-    const { scrollWidth, clientWidth } = document.documentElement
-    return violations
-      .flatMap(({ id, nodes }) => nodes.slice(0, 3).map((node) => id + ': ' + node.html.slice(0, 120) + ' ' + node.failureSummary))
-      .concat(scrollWidth > clientWidth ? ['The page scrolls sideways: ' + scrollWidth + ' px.'] : [])
+    return violations.flatMap(({ id, nodes }) => nodes.slice(0, 3).map((node) => id + ': ' + node.html.slice(0, 120) + ' ' + node.failureSummary))
   })()`)
+  return [...findings, ...(await layoutFindings(page))]
+}
+
+/** Whether the page scrolls sideways. It waits two frames, because pictures follow a new width one frame late. */
+export async function layoutFindings(page: Page): Promise<string[]> {
+  const excess =
+    await page.evaluate<number>(`new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))
+    .then(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)`)
+  return excess > 0 ? [`The page is ${excess} px too wide.`] : []
 }

@@ -17,7 +17,7 @@ const PAGES = [
 
 describe('documentation pages', () => {
   test('exist as HTML, Markdown and JSON', async (t) => {
-    const { api } = await openGateway(t)
+    const { api } = await openGateway(t, { console: 'off' })
     for (const page of PAGES)
       for (const type of ['text/html', 'text/markdown', 'application/json']) {
         const response = await api
@@ -29,9 +29,18 @@ describe('documentation pages', () => {
       }
   })
 
+  test('lead a browser from / to the console, but not curl', async (t) => {
+    const { api } = await openGateway(t)
+    await api.get('/').accept('html').expect(302).expect('Location', '/console/')
+    await api
+      .get('/')
+      .expect(200)
+      .expect('Content-Type', /markdown/)
+  })
+
   test('run only the broker’s own scripts and styles, and may connect to any host', async (t) => {
     const { api } = await openGateway(t)
-    for (const page of ['/', '/docs/tour', '/docs/api/getTopic', '/problems/no-leader']) {
+    for (const page of ['/docs', '/docs/tour', '/docs/api/getTopic', '/problems/no-leader']) {
       const { headers, text } = await api.get(page).accept('html').expect('X-Content-Type-Options', 'nosniff')
       const policy = String(headers['content-security-policy']).split('; ')
       for (const rule of [

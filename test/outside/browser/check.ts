@@ -9,7 +9,8 @@ import { ConformanceCluster } from '../../clients/runner/conformance-cluster.ts'
 import { runScript } from '../../clients/runner/run-script.ts'
 import { PAGES_MAY_CALL, withCluster } from '../cluster.ts'
 import { readEventsOverAKill } from '../events-scene.ts'
-import { launchChromium } from './chromium.ts'
+import { launchBrowser } from '../../browser/support/browser.ts'
+import { installChromium } from '../prepare.ts'
 import { tryInConsole } from './console.ts'
 import { lookAtDocs } from './docs.ts'
 import { servePage } from './page-server.ts'
@@ -25,7 +26,8 @@ const SILENCE_MS = 180_000
 
 /** Chromium: its EventSource, WebSocket and fetch in a page of another origin, the TypeScript client there, and `/docs`. */
 export async function checkWithBrowser(): Promise<CheckOutcome> {
-  const browser = await launchChromium()
+  installChromium()
+  const browser = await launchBrowser()
   const server = await servePage()
   const sentences: string[] = []
   const look = async (what: string, use: (cluster: ChaosCluster) => Promise<string>): Promise<void> => {

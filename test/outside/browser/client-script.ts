@@ -1,6 +1,6 @@
 /** A conformance script (clients/CONFORMANCE.md) that runs the TypeScript client's cases in a page. The argument: the brokers' URLs. */
 import { createInterface } from 'node:readline'
-import { launchChromium } from './chromium.ts'
+import { launchBrowser } from '../../browser/support/browser.ts'
 import { servePage } from './page-server.ts'
 
 const CASES = `(async (urls) => {
@@ -22,10 +22,10 @@ const CASES = `(async (urls) => {
 const urls = (process.argv[2] ?? '').split(',')
 const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
 const server = await servePage()
-const browser = await launchChromium()
+const browser = await launchBrowser()
 const page = await browser.newPage()
 page.on('pageerror', (error) => console.error(error))
-await page.exposeFunction('tell', async (line) => {
+await page.exposeFunction('tell', async (line: string) => {
   process.stdout.write(`${line}\n`)
   if (!('event' in (JSON.parse(line) as object))) return ''
   return String((await answers.next()).value)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
+import type { Browser } from 'playwright-core'
 import { eventually } from '../../support/eventually.ts'
 import { call, produce } from '../../system/api.ts'
-import type { Browser } from './chromium.ts'
 
 const LINE_SHOWN = `[...document.querySelectorAll('pre')].at(-1).innerText`
 
@@ -13,7 +13,7 @@ export async function tryInConsole(browser: Browser, url: string): Promise<strin
   const said: string[] = []
   page.on('console', (message) => said.push(message.text()))
   try {
-    await page.goto(url)
+    await page.goto(`${url}/docs`)
     const line = await page.evaluate<string>(LINE_SHOWN)
     await page.evaluate(`void (${line})`)
     await eventually(() => assert.match(said.join('\n'), /^\{"topic":"greetings",.*"text":"hello"/))

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import type { Browser } from './chromium.ts'
+import type { Browser } from 'playwright-core'
 
 const PHONE = { width: 390, height: 844 }
 const DESK = { width: 1280, height: 800 }

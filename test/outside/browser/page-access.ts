@@ -6,12 +6,12 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
+import type { Browser } from 'playwright-core'
 import { bearer } from '../../access/secured-cluster.ts'
 import { launchDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { call, json } from '../../system/api.ts'
-import type { Browser } from './chromium.ts'
 
 /** Instead of the document's ten minutes, so that several tokens expire during the check. */
 const TOKEN_MS = 5_000

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
+import type { Browser } from 'playwright-core'
 import type { ChaosCluster } from '../../chaos/chaos-cluster.ts'
 import { call, json } from '../../system/api.ts'
-import type { Browser } from './chromium.ts'
 
 /** A page without a client library: fetch with headers that need a preflight, and WebSockets with credit. */
 const CALLS = `(async (url) => {

@@ -1,5 +1,5 @@
+import type { Browser } from 'playwright-core'
 import type { EventReader } from '../events-scene.ts'
-import type { Browser } from './chromium.ts'
 
 /** Opens a page that reads with the browser's own EventSource. */
 export async function openEvents(browser: Browser, pageUrl: string, url: string): Promise<EventReader> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
+import type { Browser } from 'playwright-core'
 import { GroupScene } from '../../gateway/ws/groups/group-scene.ts'
 import { upTo } from '../../support/lists.ts'
-import type { Browser } from './chromium.ts'
 
 /** Two pages join a group with nothing but `new WebSocket`. Chromium's own pongs acknowledge the records. */
 export async function shareAmongPages(

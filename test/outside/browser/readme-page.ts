@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Browser } from 'playwright-core'
 import { launchDev } from '../../support/dev-cluster.ts'
-import type { Browser } from './chromium.ts'
 
 /** The README's live page, saved as a file and opened in two tabs before its topic exists. */
 export async function tryReadmePage(browser: Browser): Promise<string> {

@@ -5,6 +5,7 @@ import { ERROR_CODES, SynodError } from '../../../errors.ts'
 import { suggestName } from '../../../types/did-you-mean.ts'
 import type { Endpoint, Route } from '../../api/endpoint.ts'
 import { honoEndpoint } from '../../api/hono-endpoint.ts'
+import { CONSOLE_PATH } from '../../console/endpoints.ts'
 import { builtFile } from '../../console/files.ts'
 import { pagePolicy, sendBuiltFile, servedOf } from '../../console/page.ts'
 import { hintUrl, type RequestContext } from '../../server/context.ts'
@@ -22,7 +23,7 @@ import { homePage, startPage } from './start-page.ts'
 
 /** The first type is the default for clients that accept anything, such as curl. */
 const TYPES = ['text/markdown', 'text/html', 'application/json'] as const
-/** Unlike the console, these pages may connect to any host, so that their examples work in a browser's console. */
+/** Unlike the console, these pages may connect to any host, so that their examples work in a browser's developer tools. */
 const POLICY = pagePolicy(['http:', 'https:', 'ws:', 'wss:'])
 
 /** The pages for people. They are hidden from the OpenAPI document, because generated clients do not need them. */
@@ -94,6 +95,8 @@ function page(path: string, sidebar: () => Sidebar, render: (context: RequestCon
     handle: (c) => {
       const content = render(c.env)
       const type = preferredType(c.req.header('accept'), TYPES)
+      if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
+        return c.redirect(CONSOLE_PATH)
       const body =
         type === 'text/html'
           ? documentOf(content, sidebar(), c.env)

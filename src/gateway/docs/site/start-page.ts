@@ -41,7 +41,7 @@ export function startPage(context: RequestContext): Page {
     ['Store a record:', `curl -d hello ${topic}/records`],
     ['Read it, then wait for more:', `curl -N '${topic}/stream?from=earliest'`],
     [
-      `In a browser console at ${url}:`,
+      `In your browser’s developer tools, at ${url}/docs:`,
       `new WebSocket('${topic.replace('http', 'ws')}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
     ],
   ]
