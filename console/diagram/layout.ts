@@ -208,16 +208,18 @@ function arrowLabels(shapes: readonly Shape[], { isVertical }: Grid, space: Labe
 /** The times of phases and milestones, below the lanes. A phone has no room for these. */
 function timeLabels(scene: Scene, grid: Grid, space: LabelSpace): Label[] {
   if (grid.isVertical) return []
-  const originMs = scene.items.reduce((earliest, item) => Math.min(earliest, item.fromMs), scene.toMs)
+  const originMs = scene.originMs ?? Math.min(scene.toMs, ...scene.items.map((item) => item.fromMs))
   const milestones = scene.items.filter((item) => item.kind === 'milestone')
   const times = [...scene.phases, ...milestones].map(({ fromMs }) => fromMs)
-  return [...new Set([originMs, ...times, scene.toMs])].flatMap((ms) => {
-    const text =
-      ms === originMs
-        ? '0'
-        : `${Number((ms - originMs).toFixed(ms - originMs < 10 ? 1 : 0)).toLocaleString('en')} ms`
-    const width = textWidth(text)
-    const x = Math.min(grid.along(ms) - width / 2, grid.length - width)
-    return label(space.take([box(x, grid.far + 4, width)], Infinity), text, 'time')
-  })
+  return [...new Set([originMs, ...times, scene.toMs])]
+    .filter((ms) => ms >= originMs)
+    .flatMap((ms) => {
+      const text =
+        ms === originMs
+          ? '0'
+          : `${Number((ms - originMs).toFixed(ms - originMs < 10 ? 1 : 0)).toLocaleString('en')} ms`
+      const width = textWidth(text)
+      const x = Math.min(grid.along(ms) - width / 2, grid.length - width)
+      return label(space.take([box(x, grid.far + 4, width)], Infinity), text, 'time')
+    })
 }

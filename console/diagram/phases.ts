@@ -2,7 +2,7 @@ import { durationText } from '../ui/format.ts'
 import type { DiagramEvent } from './events.ts'
 import { shortEntries } from './words.ts'
 
-type Title = 'Accept' | 'Silence' | 'Pre-vote' | 'Promise' | 'Synchronize'
+type Title = 'Accept' | 'Learn' | 'Fetch' | 'Silence' | 'Pre-vote' | 'Promise' | 'Synchronize'
 
 export interface Phase {
   readonly title: Title

@@ -45,6 +45,8 @@ export interface Scene extends Span {
   readonly phases: readonly Phase[]
   /** While the network is split between this broker's lane and the next one. Only a simulation knows that. */
   readonly splits?: readonly LaneSpan[]
+  /** The time that is labelled 0. By default, the first item's. */
+  readonly originMs?: number | undefined
 }
 
 const FROM_LEADER = new Set(['accept', 'acceptSync', 'learn', 'syncRequired', 'transferNow'])

@@ -6,14 +6,14 @@ import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { LeaderCells } from '../ui/brokers.tsx'
 import { Spark } from '../ui/charts.tsx'
-import { countText, decimalText, durationText, plural } from '../ui/format.ts'
+import { brokersText, countText, decimalText, durationText, plural } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { ROOT, topicLink } from '../ui/links.ts'
 import { pointedBroker } from './broker-table.tsx'
 import { clusterNowMs } from './clock.ts'
 import { rateSeries } from './rate-series.ts'
 import { RECENT_MS } from './status.ts'
-import { brokersText, isFailover } from './words.ts'
+import { isFailover } from './words.ts'
 
 export const TOPICS_MAX = 10
 const REFRESH_MS = 5_000

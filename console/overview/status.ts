@@ -1,8 +1,8 @@
 import { majority } from '../../src/types/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
-import { countText, durationText, plural } from '../ui/format.ts'
-import { brokersText, countWord, failoverOf, operationText, upperFirst } from './words.ts'
+import { brokersText, countText, durationText, plural, upperFirst } from '../ui/format.ts'
+import { countWord, failoverOf, operationText } from './words.ts'
 
 /** For this long, the overview still mentions a failure that is over. */
 export const RECENT_MS = 120_000

@@ -1,17 +1,10 @@
 import type { ClusterEvent } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
-import { countText, listText } from '../ui/format.ts'
+import { countText } from '../ui/format.ts'
 
 const NUMBERS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine']
 
 export const countWord = (count: number): string => NUMBERS[count] ?? countText(count)
-export const upperFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
-
-/** broker 2, brokers 1 and 3, or 12 brokers */
-export function brokersText(ids: readonly string[]): string {
-  if (ids.length > 5) return `${ids.length} brokers`
-  return `broker${ids.length === 1 ? '' : 's'} ${listText(ids)}`
-}
 
 export function operationText({ kind, broker, topic, partition }: Schemas['Operation']): string {
   return {

@@ -15,7 +15,10 @@ export const SCREENS: readonly Screen[] = [
   { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
   { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },
 
-  // { path: /^topics\/([^/]+)\/(\d+)$/, load: async () => (await import('../partition/partition.tsx')).Partition },
+  {
+    path: /^topics\/([^/]+)\/(\d+)$/,
+    load: async () => (await import('../partition/partition.tsx')).Partition,
+  },
 
   // { path: /^groups$/ }, { path: /^groups\/([^/]+)\/([^/]+)$/ }, { path: /^brokers$/ }, { path: /^brokers\/(\d+)$/ }
 

@@ -46,3 +46,11 @@ export function durationText(ms: number | undefined): string {
 export function listText(items: readonly string[]): string {
   return LIST.format(items)
 }
+
+export const upperFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** broker 2, brokers 1 and 3, or 12 brokers */
+export function brokersText(ids: readonly (string | number)[]): string {
+  if (ids.length > 5) return `${ids.length} brokers`
+  return `broker${ids.length === 1 ? '' : 's'} ${listText(ids.map(String))}`
+}

@@ -8,6 +8,7 @@ export interface FeedRequest {
   readonly feed: string
   readonly topic?: string
   readonly partition?: number
+  readonly slot?: number
 }
 
 export type FeedUpdate =

@@ -1,6 +1,6 @@
 import { byTime, FLIGHT_MS_MIN } from './align.ts'
 import { isMessage, type MessageTrace, type TraceEvent } from './event.ts'
-import { pairMessages } from './pair-messages.ts'
+import { messageKey, pairMessages } from './pair-messages.ts'
 
 /** The flight of a message with an inferred end, if no other message shows how long one takes. */
 const FLIGHT_MS_GUESS = 0.5
@@ -25,7 +25,9 @@ function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
   const ends = new Set<MessageTrace>()
   for (const { sent, received } of pairs) {
     if (received !== undefined) {
-      ends.add(sent ?? otherEnd(received, received.atMs - Math.max(flightMs, FLIGHT_MS_MIN))).add(received)
+      ends
+        .add(sent ?? otherEnd(received, firstArrivalMs(received, events) - Math.max(flightMs, FLIGHT_MS_MIN)))
+        .add(received)
     } else if (sent !== undefined && !traced.has(sent.peer)) {
       const next = events.find(
         (one) => one.kind === 'received' && one.peer === sent.peer && one.atMs > sent.atMs,
@@ -35,6 +37,15 @@ function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
     }
   }
   return ends
+}
+
+/** A message to several brokers left for all of them at once, so before it arrived at the first. */
+function firstArrivalMs(received: MessageTrace, events: readonly TraceEvent[]): number {
+  const copies = events
+    .filter(isMessage)
+    .filter((end) => messageKey({ ...end, broker: received.broker }) === messageKey(received))
+  const isRepeated = new Set(copies.map(({ broker }) => broker)).size < copies.length
+  return isRepeated ? received.atMs : copies[0]!.atMs
 }
 
 function otherEnd(end: MessageTrace, atMs: number): MessageTrace {

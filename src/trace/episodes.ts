@@ -133,11 +133,21 @@ function catchUps(rare: readonly TraceEvent[]): Episode[] {
       const brought = events
         .filter(isMessage)
         .find((end) => bringsEntries(end) && end.kind === 'received' && end.broker === replica)
-      if (brought === undefined) return []
+      const hasWritten = events.some((event) => event.kind === 'syncing' && event.broker === replica)
+      if (brought === undefined || (brought.message === 'accept' && !hasWritten)) return []
       const ballot = events.filter(isMessage).findLast((end) => end.ballot !== '0')?.ballot ?? '0'
-      return [{ kind: 'catch-up', ballot, replica, slot: brought.firstSlot, events }]
+      return [{ kind: 'catch-up', ballot, replica, slot: brought.firstSlot, events: untilJoined(events) }]
     })
   })
+}
+
+/** The response to an AcceptSync ends a catch-up. Accepts that are repeated soon after are ordinary traffic. */
+function untilJoined(events: readonly TraceEvent[]): readonly TraceEvent[] {
+  const arrivals = (message: MessageTrace['message']) => (event: TraceEvent) =>
+    event.kind === 'received' && event.message === message
+  const sync = events.findLastIndex(arrivals('acceptSync'))
+  const end = events.findIndex((event, at) => at > sync && arrivals('accepted')(event))
+  return sync < 0 || end < 0 ? events : events.slice(0, end + 1)
 }
 
 function bringsEntries({ message, firstSlot, lastSlot }: MessageTrace): boolean {

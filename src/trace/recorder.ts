@@ -48,6 +48,8 @@ export class Recorder {
   #refillAtMs = -Infinity
   #isWatched = false
   #isRareStep = false
+  #linksChangedAtMs = -Infinity
+  #areLinksNew = false
   /** The last write that a rare input caused. Writes end in order, so those up to it end as rare events. */
   #rareWrite = 0
   /** The brokers with which an Accepted is due that ends a synchronization, and the slot that it must reach. */
@@ -70,6 +72,8 @@ export class Recorder {
   /** Call this before each step of the core. */
   input(event: PaxosEvent, nowMs: number): void {
     if (nowMs >= this.#refillAtMs && this.#tracer.hasBudget(nowMs)) this.#refill(nowMs, false)
+    if (event.kind === 'links') this.#linksChangedAtMs = nowMs
+    this.#areLinksNew = nowMs - this.#linksChangedAtMs < QUIET_MS
     this.#isRareStep = event.kind === 'message' && this.#message(event, event.from, event.message)
   }
 
@@ -130,10 +134,9 @@ export class Recorder {
       case 'learn':
         return false
       case 'accept':
-        // Entries that are already chosen go to a follower that has fallen behind.
-        return (
-          message.commit > message.previous && this.#await(peer, message.previous + message.entries.length)
-        )
+        // Chosen entries go to a follower that has just returned. At other times, they are mere retransmissions.
+        if (!this.#areLinksNew || message.commit <= message.previous) return false
+        return this.#await(peer, message.previous + message.entries.length)
       case 'acceptSync':
         return this.#await(peer, message.base + message.entries.length)
       case 'accepted':

@@ -49,6 +49,7 @@ const ROWS: readonly Row[] = [
   // `auth` carries its own credentials. connections.test.ts and session-start.test.ts cover it.
   ...Object.keys(CLIENT_FRAMES).flatMap((type) => (type === 'auth' ? [] : [frameRow(type, example(type))])),
   frameRow('subscribe with group', { ...example('subscribe'), group: { name: 'mailer' } }),
+  frameRow('watch paxos', { ...example('watch'), feed: 'paxos', topic: 'orders', partition: 0 }),
 ]
 
 async function prepare(address: string, caller: MatrixCaller) {

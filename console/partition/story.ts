@@ -1,0 +1,89 @@
+import type { components } from '../../clients/typescript/src/generated/schema.ts'
+import type { TraceEvent } from '../../src/trace/event.ts'
+
+export type Paxos = components['schemas']['Paxos']
+export type PaxosEvent = components['schemas']['PaxosEvent']
+export type Leadership = Paxos['leaderships'][number]
+export type StoryType = PaxosEvent['type']
+
+const ELECTIONS_MAX = 32
+
+/** An event of the Paxos feed, in the form that the diagram draws. Times are epoch milliseconds. */
+export interface Story extends Omit<PaxosEvent, 'steps'> {
+  readonly events: readonly TraceEvent[]
+}
+
+export interface Stories {
+  /** Newest first. */
+  readonly elections: readonly Story[]
+  readonly catchUp?: Story | undefined
+  readonly latestSlot?: Story | undefined
+  /** The path of the slot in the address. */
+  readonly wantedSlot?: Story | undefined
+}
+
+export function storyOf({ steps, ...rest }: PaxosEvent): Story {
+  const startMs = Date.parse(rest.time)
+  const events = steps.map(({ atMs, broker, peer, inferred, ...step }) => ({
+    ...step,
+    atMs: startMs + atMs,
+    broker: Number(broker),
+    ...(peer === undefined ? {} : { peer: Number(peer), isInferred: inferred === true }),
+  }))
+  return { ...rest, events: events as TraceEvent[] }
+}
+
+export function withStory(stories: Stories, story: Story, wantedSlot: number | undefined): Stories {
+  if (story.type === 'catch-up')
+    return endOf(story) < endOf(stories.catchUp) ? stories : { ...stories, catchUp: story }
+  if (story.type === 'slot') {
+    const isLatest = story.slot! >= (stories.latestSlot?.slot ?? 0)
+    return {
+      ...stories,
+      ...(isLatest && { latestSlot: story }),
+      ...(story.slot === wantedSlot && { wantedSlot: story }),
+    }
+  }
+  const known = stories.elections.find(({ ballot }) => ballot === story.ballot)
+  // After a reconnection, the feed knows less about an election if one of its brokers has restarted since.
+  if (known !== undefined && known.events.length > story.events.length) return stories
+  const elections = [story, ...stories.elections.filter((election) => election !== known)]
+    .sort((a, b) => b.ballot.localeCompare(a.ballot, 'en', { numeric: true }))
+    .slice(0, ELECTIONS_MAX)
+  return { ...stories, elections }
+}
+
+function endOf(story: Story | undefined): number {
+  return story?.events.at(-1)?.atMs ?? 0
+}
+
+export function leaderOf(ballot: string): number {
+  return Number(ballot.split('.')[2])
+}
+
+export interface SlotFacts {
+  readonly fromMs: number
+  readonly chosenAtMs: number
+  /** The brokers whose copies the leader had counted by then. */
+  readonly counted: readonly number[]
+  /** The slowest of the others, and how much later the leader knew of its copy. */
+  readonly late: { readonly broker: number; readonly ms: number } | undefined
+}
+
+/** Undefined if the leader's own events are gone. */
+export function slotFacts({ ballot, events }: Story): SlotFacts | undefined {
+  const own = events.filter(({ broker }) => broker === leaderOf(ballot))
+  const chosen = own.find(({ kind }) => kind === 'chosen')
+  if (chosen === undefined) return undefined
+  const copies = own.flatMap((event) => {
+    const ms = event.atMs - chosen.atMs
+    if (event.kind === 'synced') return { broker: event.broker, ms }
+    return event.kind === 'received' && event.message === 'accepted' ? { broker: event.peer, ms } : []
+  })
+  return {
+    fromMs: events[0]!.atMs,
+    chosenAtMs: chosen.atMs,
+    counted: copies.flatMap(({ broker, ms }) => (ms <= 0 ? broker : [])).sort((a, b) => a - b),
+    late: copies.findLast(({ ms }) => ms > 0),
+  }
+}
