@@ -14,9 +14,9 @@ export interface Chapter {
   readonly id: number
   /** The version of the archive at the last change of this chapter. */
   version: number
-  readonly rare: number[]
+  rare: readonly number[]
   /** The last accepts before a change of role, and the first ones after it. */
-  readonly routine: number[]
+  routine: readonly number[]
 }
 
 /** Keeps the elections and catch-ups of one replica, where the traffic of other groups cannot overwrite them. */
@@ -39,7 +39,7 @@ export class Archive {
   changedSince(version: number): readonly Chapter[] {
     return this.#chapters
       .filter((chapter) => chapter.version > version)
-      .map((chapter) => ({ ...chapter, rare: [...chapter.rare], routine: [...chapter.routine] }))
+      .map((chapter) => ({ ...chapter }))
   }
 
   addRare(numbers: readonly number[], atMs: number): void {
@@ -86,11 +86,11 @@ export class Archive {
     const chapter = this.#chapters.at(-1)
     if (chapter === undefined) return
     chapter.version = ++this.#version
-    const numbers = chapter[list]
-    const before = numbers.length
-    numbers.push(...added)
+    // Unlike `push`, `concat` reserves no spare room, which matters with thousands of replicas.
+    const numbers = chapter[list].concat(added)
     const excess = numbers.length - countMax * EVENT_NUMBERS
     if (excess > 0) numbers.splice((countMax / 2) * EVENT_NUMBERS, excess)
-    this.#tracer.archivedCount += (numbers.length - before) / EVENT_NUMBERS
+    this.#tracer.archivedCount += (numbers.length - chapter[list].length) / EVENT_NUMBERS
+    chapter[list] = numbers
   }
 }
