@@ -30,8 +30,8 @@ export function reasonText({ reason, previous }: Leadership): string {
 }
 
 /** One or two sentences on what the diagram shows. */
-export function storyText(story: Story, { leaderships }: Paxos): string {
-  if (story.type === 'slot') return slotText(story)
+export function storyText(story: Story, { leaderships, voters }: Paxos): string {
+  if (story.type === 'slot') return slotText(story, voters.length)
   if (story.type === 'catch-up') return catchUpText(story)
   return electionText(
     story,
@@ -48,9 +48,9 @@ export function sourceText({ events }: Story): string {
   return `These are the real messages of this partition.${gone.length > 0 ? inferred : ''}`
 }
 
-function slotText(story: Story): string {
+function slotText(story: Story, voterCount: number): string {
   const slot = `slot ${countText(story.slot)}`
-  const facts = slotFacts(story)
+  const facts = slotFacts(story, voterCount)
   if (facts === undefined)
     return `Broker ${leaderOf(story.ballot)} proposed ${slot}. Its own trace is gone, so this is what its followers saw.`
   const { fromMs, chosenAtMs, counted, late } = facts

@@ -29,7 +29,7 @@ export function storyScene(story: Story, voters: readonly string[], down: readon
 }
 
 function slotScene(scene: Scene, story: Story, voterCount: number): Scene {
-  const facts = slotFacts(story)
+  const facts = slotFacts(story, voterCount)
   if (facts === undefined) return scene
   const { fromMs, chosenAtMs, counted } = facts
   const labelled = (item: Item): Item => {

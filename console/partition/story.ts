@@ -1,5 +1,6 @@
 import type { components } from '../../clients/typescript/src/generated/schema.ts'
 import type { TraceEvent } from '../../src/trace/event.ts'
+import { majority } from '../../src/types/majority.ts'
 
 export type Paxos = components['schemas']['Paxos']
 export type PaxosEvent = components['schemas']['PaxosEvent']
@@ -71,7 +72,7 @@ export interface SlotFacts {
 }
 
 /** Undefined if the leader's own events are gone. */
-export function slotFacts({ ballot, events }: Story): SlotFacts | undefined {
+export function slotFacts({ ballot, events }: Story, voterCount: number): SlotFacts | undefined {
   const own = events.filter(({ broker }) => broker === leaderOf(ballot))
   const chosen = own.find(({ kind }) => kind === 'chosen')
   if (chosen === undefined) return undefined
@@ -80,10 +81,12 @@ export function slotFacts({ ballot, events }: Story): SlotFacts | undefined {
     if (event.kind === 'synced') return { broker: event.broker, ms }
     return event.kind === 'received' && event.message === 'accepted' ? { broker: event.peer, ms } : []
   })
+  // Several copies can arrive within one turn of the leader's loop, but the first majority decides.
+  const counted = copies.filter(({ ms }) => ms <= 0).slice(0, majority(voterCount))
   return {
     fromMs: events[0]!.atMs,
     chosenAtMs: chosen.atMs,
-    counted: copies.flatMap(({ broker, ms }) => (ms <= 0 ? broker : [])).sort((a, b) => a - b),
+    counted: counted.map(({ broker }) => broker).sort((a, b) => a - b),
     late: copies.findLast(({ ms }) => ms > 0),
   }
 }
