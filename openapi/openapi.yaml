@@ -3417,6 +3417,12 @@ components:
           maximum: 9007199254740991
           description: Records that have used up their attempts.
           format: int64
+        unknownPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions that `lag` omits, because none of their replicas responded.
+          format: int64
         stuckPartitions:
           type: integer
           minimum: 0
@@ -3454,6 +3460,7 @@ components:
         - lag
         - lagMs
         - parked
+        - unknownPartitions
         - stuckPartitions
         - fetches
         - usedAt
@@ -3668,6 +3675,12 @@ components:
           maximum: 9007199254740991
           description: Records that have used up their attempts.
           format: int64
+        unknownPartitions:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Partitions that `lag` omits, because none of their replicas responded.
+          format: int64
         stuckPartitions:
           type: integer
           minimum: 0
@@ -3730,6 +3743,7 @@ components:
         - lag
         - lagMs
         - parked
+        - unknownPartitions
         - stuckPartitions
         - fetches
         - usedAt

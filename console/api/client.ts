@@ -21,6 +21,11 @@ export async function body<Data>(call: Promise<{ data?: Data }>): Promise<Data> 
   return (await call).data as Data
 }
 
+/** For `If-Match`. A proxy that compresses the response marks its ETag as weak. */
+export function etagOf(response: Response): string {
+  return response.headers.get('ETag')?.replace(/^W\//, '') ?? '*'
+}
+
 /** Sends a request to the current broker. If that is gone, a request that is safe to repeat goes to the next one. */
 export async function send(request: Request): Promise<Response> {
   const { method, headers, signal: caller } = request

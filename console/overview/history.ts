@@ -2,7 +2,7 @@ import type { ClusterEvent } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
 import { brokersText, durationText, plural, upperFirst } from '../ui/format.ts'
 import { partitionLink, topicLink } from '../ui/links.ts'
-import { operationText } from './words.ts'
+import { operationText } from '../ui/operation-text.ts'
 
 /** Like events that follow each other within this time become one line. */
 const GROUP_MS = 3_000

@@ -2,7 +2,8 @@ import { majority } from '../../src/types/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
 import { brokersText, countText, durationText, plural, upperFirst } from '../ui/format.ts'
-import { countWord, failoverOf, operationText } from './words.ts'
+import { operationText } from '../ui/operation-text.ts'
+import { countWord, failoverOf } from './words.ts'
 
 /** For this long, the overview still mentions a failure that is over. */
 export const RECENT_MS = 120_000

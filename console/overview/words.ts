@@ -6,17 +6,6 @@ const NUMBERS = ['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'e
 
 export const countWord = (count: number): string => NUMBERS[count] ?? countText(count)
 
-export function operationText({ kind, broker, topic, partition }: Schemas['Operation']): string {
-  return {
-    'move-replicas': `Moving the replicas of ${topic}/${partition}`,
-    'drain-broker': `Draining broker ${broker}`,
-    'remove-broker': `Removing broker ${broker}`,
-    'repair-broker': `Rebuilding the replicas of broker ${broker}`,
-    'replace-store': `Replacing the store of broker ${broker}`,
-    'unsafe-recover': `Recovering from broker ${broker} alone`,
-  }[kind]
-}
-
 export function isFailover({ reason }: Schemas['LeaderEvent']): boolean {
   return reason === 'failure' || reason === 'shutdown'
 }

@@ -20,7 +20,10 @@ export const SCREENS: readonly Screen[] = [
     load: async () => (await import('../partition/partition.tsx')).Partition,
   },
 
-  // { path: /^groups$/ }, { path: /^groups\/([^/]+)\/([^/]+)$/ }, { path: /^brokers$/ }, { path: /^brokers\/(\d+)$/ }
+  { path: /^groups$/, load: async () => (await import('../groups/group-list.tsx')).GroupList },
+  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await import('../groups/group.tsx')).Group },
+  { path: /^brokers$/, load: async () => (await import('../brokers/broker-list.tsx')).BrokerList },
+  { path: /^brokers\/(\d+)$/, load: async () => (await import('../brokers/broker.tsx')).Broker },
 
   {
     path: /^learn(?:\/([1-9]))?$/,

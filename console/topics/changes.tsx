@@ -1,5 +1,6 @@
 import type { ComponentProps } from 'preact'
 import { useState } from 'preact/hooks'
+import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
@@ -7,17 +8,10 @@ import { Confirm } from '../ui/dialog.tsx'
 import { countText } from '../ui/format.ts'
 import { ROOT } from '../ui/links.ts'
 import { go } from '../ui/router.ts'
+import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
+import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { PartitionsField } from './create-topic.tsx'
-import {
-  contentsText,
-  mistakeIn,
-  settingOf,
-  valueText,
-  warningOf,
-  type SettingName,
-  type SettingValue,
-} from './sentences.ts'
-import { SettingInput } from './setting-input.tsx'
+import { contentsText, warningOf } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 interface ChangeProps {
@@ -25,7 +19,7 @@ interface ChangeProps {
   onClose: () => void
 }
 
-export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: SettingName }) {
+export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: keyof TopicConfig }) {
   const before = topic.config[name]
   const [value, setValue] = useState<SettingValue>(before)
   const isChanged = value !== before && mistakeIn(name, value) === undefined
@@ -39,9 +33,7 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: Se
       isInvalid={!isChanged}
       onClose={onClose}
     >
-      <Meaning doc={settingOf(name).doc} />
-      <SettingInput name={name} label={name} value={value} onChange={setValue} />
-      <Difference before={valueText(name, before)} after={isChanged ? valueText(name, value) : undefined} />
+      <SettingEditor name={name} before={before} value={value} onChange={setValue} />
       {warning && (
         <p class="note attention" role="alert">
           {warning}
@@ -114,28 +106,5 @@ function Patch({ topic: { name, etag }, change, ...rest }: PatchProps) {
       command={curlFor(`PATCH /v1/topics/${name}`, change, { 'If-Match': etag })}
       act={() => api.PATCH('/v1/topics/{topic}', { params, body: change })}
     />
-  )
-}
-
-function Difference({ before, after }: { before: string; after: string | undefined }) {
-  return (
-    <p role="status">
-      {after === undefined ? (
-        <>
-          The current value is <b>{before}</b>.
-        </>
-      ) : (
-        <>
-          This changes the value from <b>{before}</b> to <b>{after}</b>.
-        </>
-      )}
-    </p>
-  )
-}
-
-/** The documentation of a setting puts code in backticks. */
-export function Meaning({ doc }: { doc: string }) {
-  return (
-    <p class="muted">{doc.split('`').map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))}</p>
   )
 }

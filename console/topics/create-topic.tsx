@@ -8,8 +8,8 @@ import { Confirm } from '../ui/dialog.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { topicLink } from '../ui/links.ts'
 import { go } from '../ui/router.ts'
-import { mistakeIn } from './sentences.ts'
-import { SettingInput } from './setting-input.tsx'
+import { SettingInput } from '../ui/settings/input.tsx'
+import { mistakeIn } from '../ui/settings/values.ts'
 
 export const EXAMPLE_NAME = 'orders'
 

@@ -1,31 +1,9 @@
-import type { Setting } from '../../src/types/settings.ts'
-import { TOPIC_SETTINGS, type TopicConfig } from '../../src/types/topic-settings.ts'
+import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
-import { amountText } from './units.ts'
+import { amountText } from '../ui/settings/units.ts'
 
-export type SettingName = keyof TopicConfig
-export type SettingValue = TopicConfig[SettingName]
 type Partition = Schemas['Partition']
-
-export function settingOf(name: SettingName): Setting {
-  return TOPIC_SETTINGS[name]
-}
-
-export function valueText(name: SettingName, value: SettingValue): string {
-  if (value === null) return settingOf(name).nullMeans ?? ''
-  if (typeof value === 'boolean') return value ? 'yes' : 'no'
-  return typeof value === 'number' ? amountText(name, value) : value
-}
-
-/** Why the broker would reject a number, in the units that the user sees. */
-export function mistakeIn(name: SettingName, value: SettingValue): string | undefined {
-  const setting = settingOf(name)
-  if (setting.kind !== 'number' || typeof value !== 'number') return undefined
-  if (!Number.isInteger(value)) return 'Enter a whole number.'
-  if (value < setting.min) return `The minimum is ${amountText(name, setting.min)}.`
-  return value > setting.max ? `The maximum is ${amountText(name, setting.max)}.` : undefined
-}
 
 /** The limits at which a topic deletes its oldest records. */
 function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: TopicConfig) {

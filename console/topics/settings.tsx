@@ -1,15 +1,16 @@
-import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { topicSettings } from '../../src/types/topic-settings.ts'
+import { topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../src/types/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
+import { Row, SettingRow, SettingsTable } from '../ui/settings/table.tsx'
+import { settingOf } from '../ui/settings/values.ts'
 import { dateTimeText } from '../ui/time.ts'
-import { AddPartitions, ChangeSetting, DeleteTopic, Meaning } from './changes.tsx'
-import { settingOf, valueText, type SettingName } from './sentences.ts'
+import { AddPartitions, ChangeSetting, DeleteTopic } from './changes.tsx'
 import type { LoadedTopic } from './use-topic.ts'
 
+type SettingName = keyof TopicConfig
 type Subject = SettingName | 'partitions' | 'delete'
 
 const GROUPS = ['Retention', 'Writes', 'Replication', 'Fixed at creation'] as const
@@ -27,30 +28,20 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
     setOpen(undefined)
     onChanged()
   }
+  const needs = ['manage', { topic: topic.name }] as const
   const button = (subject: Subject, text: string, label: string, look = 'small') => (
-    <Button
-      look={look}
-      needs={['manage', { topic: topic.name }]}
-      aria-label={label}
-      onClick={() => setOpen({ subject, topic })}
-    >
+    <Button look={look} needs={needs} aria-label={label} onClick={() => setOpen({ subject, topic })}>
       {text}
     </Button>
   )
-  const settingRow = (name: SettingName) => {
-    const { default: byDefault, isFixed, doc } = settingOf(name)
-    const value = topic.config[name]
-    return (
-      <Row
-        name={name}
-        doc={doc}
-        value={valueText(name, value)}
-        byDefault={valueText(name, byDefault as typeof value)}
-      >
-        {!isFixed && button(name, 'Change', `Change ${name}`)}
-      </Row>
-    )
-  }
+  const settingRow = (name: SettingName) => (
+    <SettingRow
+      name={name}
+      value={topic.config[name]}
+      needs={needs}
+      onChange={() => setOpen({ subject: name, topic })}
+    />
+  )
   const { length } = topic.partitions
   const partitionsRow = (
     <Row
@@ -65,10 +56,10 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
   return (
     <div class="topic-settings">
       {GROUPS.map((title) => (
-        <Group title={title}>
+        <SettingsTable title={title}>
           {title === 'Writes' && partitionsRow}
           {topicSettings.names.filter((name) => groupOf(name) === title).map(settingRow)}
-        </Group>
+        </SettingsTable>
       ))}
       <Section title="Delete this topic">
         <div class="row">
@@ -84,54 +75,7 @@ export function Settings({ topic, onChanged }: { topic: LoadedTopic; onChanged: 
   )
 }
 
-function Group({ title, children }: { title: string; children: ComponentChildren }) {
-  return (
-    <table>
-      <thead>
-        <tr>
-          <th>{title}</th>
-          <th>Value</th>
-          <th class="wide-only">Default</th>
-          <td />
-        </tr>
-      </thead>
-      <tbody>{children}</tbody>
-    </table>
-  )
-}
-
 function ChangeDialog({ subject, ...props }: { subject: Subject; topic: LoadedTopic; onClose: () => void }) {
   if (subject === 'delete') return <DeleteTopic {...props} />
   return subject === 'partitions' ? <AddPartitions {...props} /> : <ChangeSetting name={subject} {...props} />
-}
-
-interface RowProps {
-  name: string
-  doc: string
-  value: string
-  byDefault: string
-  children: ComponentChildren
-}
-
-function Row({ name, doc, value, byDefault, children }: RowProps) {
-  return (
-    <tr>
-      <th scope="row">
-        <code>{name}</code>
-        <Meaning doc={doc} />
-      </th>
-      <td>
-        {value === byDefault ? (
-          value
-        ) : (
-          <>
-            <b>{value}</b>
-            <p class="small faint phone-only">Default: {byDefault}</p>
-          </>
-        )}
-      </td>
-      <td class="wide-only faint">{byDefault}</td>
-      <td class="action">{children}</td>
-    </tr>
-  )
 }

@@ -1,17 +1,16 @@
 import { useRef, useState } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
-import { useQuery, type Query } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { CodeLine } from '../ui/controls.tsx'
 import { bytesText, decimalText, plural } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { PageHead } from '../ui/layout.tsx'
+import { PAGE_SIZE, Pager, usePages } from '../ui/pager.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
 import { CreateTopic, CreateTopicButton, EXAMPLE_NAME } from './create-topic.tsx'
-import { PAGE_SIZE, Pager } from './pager.tsx'
 import { TopicTable } from './topic-table.tsx'
 
 const REFRESH_MS = 2_000
@@ -24,7 +23,7 @@ export function TopicList() {
   const search = view.value.get('search') ?? ''
   const sort =
     (Object.keys(ORDERS) as Order[]).find((order) => order === view.value.get('sort')) ?? 'activity'
-  const { query, page, turnTo } = useTopicPages(search.trim(), sort)
+  const { query, pager } = useTopicPages(search.trim(), sort)
   const [isCreating, setCreating] = useState(false)
   const create = () => setCreating(true)
   const totals = query.data?.totals
@@ -40,7 +39,7 @@ export function TopicList() {
       </PageHead>
       {!isEmpty && <Toolbar search={search} sort={sort} />}
       <Loaded query={query} lines={6}>
-        {({ items, nextPageToken, search: found }) => (
+        {({ items, page, search: found }) => (
           <>
             {items.length > 0 ? (
               <TopicTable topics={items} />
@@ -49,12 +48,7 @@ export function TopicList() {
             ) : (
               page === 0 && <Empty title={`No topic has “${found}” in its name`} />
             )}
-            <Pager
-              page={page}
-              total={totals?.topics ?? 0}
-              hasNext={nextPageToken !== undefined}
-              onChange={turnTo}
-            />
+            <Pager {...pager} total={totals?.topics ?? 0} />
           </>
         )}
       </Loaded>
@@ -63,29 +57,16 @@ export function TopicList() {
   )
 }
 
-/** Keeps the previous rows until those of a new search or page arrive, so that the table does not flicker. */
 function useTopicPages(search: string, sort: Order) {
-  const listKey = `${sort} ${search}`
-  const [trail, setTrail] = useState({ listKey, tokens: [] as string[] })
-  const tokens = trail.listKey === listKey ? trail.tokens : []
-  const pageToken = tokens.at(-1)
-  const query = { stats: 'true', search, sort, limit: PAGE_SIZE, ...(pageToken && { pageToken }) } as const
-  const load = async (signal: AbortSignal) => ({
-    ...(await body(api.GET('/v1/topics', { params: { query }, signal }))),
-    search,
-    page: tokens.length,
-  })
-  const shown = useRef<Query<Awaited<ReturnType<typeof load>>>>({ reload() {} })
-  const isLong = (shown.current.data?.totals?.partitions ?? 0) > LONG_LIST.partitions
-  const latest = useQuery(JSON.stringify(query), load, isLong ? LONG_LIST.refreshMs : REFRESH_MS)
-  if (latest.data !== undefined || latest.problem !== undefined) shown.current = latest
-  const { page = 0, nextPageToken = '' } = shown.current.data ?? {}
-  const turnTo = (next: number): void =>
-    setTrail({
-      listKey,
-      tokens: next > page ? [...tokens.slice(0, page), nextPageToken] : tokens.slice(0, next),
-    })
-  return { query: shown.current, page, turnTo }
+  const query = { stats: 'true', search, sort, limit: PAGE_SIZE } as const
+  return usePages(
+    `${sort} ${search}`,
+    async (page, signal) => ({
+      ...(await body(api.GET('/v1/topics', { params: { query: { ...query, ...page } }, signal }))),
+      search,
+    }),
+    (shown) => ((shown?.totals?.partitions ?? 0) > LONG_LIST.partitions ? LONG_LIST.refreshMs : REFRESH_MS),
+  )
 }
 
 function Totals({ totals }: { totals: Schemas['TopicTotals'] | undefined }) {

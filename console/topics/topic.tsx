@@ -1,4 +1,5 @@
 import type { ComponentType } from 'preact'
+import { TopicGroups } from '../groups/group-list.tsx'
 import { Produce } from '../records/produce/produce.tsx'
 import { Records } from '../records/records.tsx'
 import { PageHead } from '../ui/layout.tsx'
@@ -22,7 +23,7 @@ const TABS: readonly Tab[] = [
 
   { id: 'partitions', title: 'Partitions', Content: Partitions },
 
-  // { id: 'groups', title: 'Consumer groups', Content: TopicGroups },
+  { id: 'groups', title: 'Consumer groups', Content: TopicGroups },
 
   { id: 'settings', title: 'Settings', Content: Settings },
 ]

@@ -1,4 +1,4 @@
-import { api } from '../api/client.ts'
+import { api, etagOf } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 
@@ -10,8 +10,7 @@ export type LoadedTopic = Schemas['Topic'] & { readonly etag: string }
 export function useTopic(topic: string) {
   const load = async (signal: AbortSignal): Promise<LoadedTopic> => {
     const { data, response } = await api.GET('/v1/topics/{topic}', { params: { path: { topic } }, signal })
-    // A proxy that compresses the response marks its ETag as weak.
-    return { ...data!, etag: response.headers.get('ETag')?.replace(/^W\//, '') ?? '*' }
+    return { ...data!, etag: etagOf(response) }
   }
   return useQuery(topic, load, REFRESH_MS)
 }

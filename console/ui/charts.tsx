@@ -9,6 +9,15 @@ const LABEL_WIDTH = 110
 const pathOf = (points: readonly (readonly [number, number])[]): string =>
   points.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join('L')
 
+/** A bar for a share from 0 to 1, next to its number. `look` is a hue, `trouble` or `attention`. */
+export function Meter({ share, look = '' }: { share: number; look?: string }) {
+  return (
+    <svg class={`meter ${look}`} aria-hidden="true">
+      <rect width={`${share * 100}%`} height="100%" rx="3" />
+    </svg>
+  )
+}
+
 /** A small curve without axes, for a table row that also shows the current value. */
 export function Spark({
   values,

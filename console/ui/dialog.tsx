@@ -37,6 +37,8 @@ interface ConfirmProps {
   children: ComponentChildren
   /** The text of the button. */
   verb: string
+  /** The text of the button that changes nothing. */
+  back?: string
   /** The same change as a command. */
   command?: string | undefined
   /** For a change that cannot be undone: the user must type this name. */
@@ -52,6 +54,7 @@ export function Confirm({
   title,
   children,
   verb,
+  back = 'Cancel',
   command,
   name,
   isInvalid = false,
@@ -91,7 +94,7 @@ export function Confirm({
           >
             {verb}
           </Button>
-          <Button onClick={onClose}>Cancel</Button>
+          <Button onClick={onClose}>{back}</Button>
         </div>
       </form>
     </Dialog>

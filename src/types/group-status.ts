@@ -35,6 +35,8 @@ export interface GroupSummary {
   /** The age of the oldest of them, or 0. */
   readonly lagMs: number
   readonly parked: number
+  /** Partitions that `lag` omits, because none of their replicas responded. */
+  readonly unknownPartitions: number
   /** Ordered partitions whose next record has failed. */
   readonly stuckPartitions: number
   /** Fetches that wait for records or hold some. This is all that a coordinator knows of workers that are not members. */

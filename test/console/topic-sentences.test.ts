@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { leaderlessText, mistakeIn, summaryOf, valueText, warningOf } from '../../console/topics/sentences.ts'
+import { leaderlessText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
+import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
 
 const WEEK_MS = 7 * 86_400_000

@@ -45,6 +45,7 @@ const progressShape = {
   lag: count('Retained records that are neither acknowledged nor parked.'),
   lagMs: count('The age of the oldest record that counts as lag, or 0.'),
   parked: count('Records that have used up their attempts.'),
+  unknownPartitions: count('Partitions that `lag` omits, because none of their replicas responded.'),
   stuckPartitions: count('Ordered partitions that wait for a failing record.'),
   fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
   blockedBy: z

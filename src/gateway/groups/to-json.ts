@@ -39,6 +39,17 @@ function definitionJson(topic: string, { name, id, mode, config, paused }: Omit<
 }
 
 function progressJson(group: Omit<GroupSummary, 'members'>) {
-  const { lag, lagMs, parked, stuckPartitions, fetches, blockedBy, rates, usedAtMs } = group
-  return { lag, lagMs, parked, stuckPartitions, fetches, blockedBy, rates, usedAt: timeText(usedAtMs) }
+  const { lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAtMs } =
+    group
+  return {
+    lag,
+    lagMs,
+    parked,
+    unknownPartitions,
+    stuckPartitions,
+    fetches,
+    blockedBy,
+    rates,
+    usedAt: timeText(usedAtMs),
+  }
 }

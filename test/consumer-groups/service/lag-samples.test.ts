@@ -25,12 +25,13 @@ test('the lag is sampled before a client asks, and a seek does not distort the r
   assert.equal((await lags()).at(-1), 30)
   assert.deepEqual((await describe()).rates, { appended: 1.5, done: 0.75 })
 
-  // The dead broker takes a partition with it. Neither its successor nor any sum may leave that partition out.
+  // The dead broker takes a partition with it. A sample without that partition would be too low.
   await cluster.kill(scene.coordinator())
   await cluster.pass(3 * intervalMs)
   assert.deepEqual(await lags(), [])
   await cluster.pass(3 * intervalMs)
   assert.deepEqual(await lags(), [])
+  assert.equal((await describe()).unknownPartitions, 1)
 })
 
 test('a shard samples a limited number of groups, and prefers those that callers ask about', async (t) => {

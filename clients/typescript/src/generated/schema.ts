@@ -3297,6 +3297,11 @@ export interface components {
             parked: number;
             /**
              * Format: int64
+             * @description Partitions that `lag` omits, because none of their replicas responded.
+             */
+            unknownPartitions: number;
+            /**
+             * Format: int64
              * @description Ordered partitions that wait for a failing record.
              */
             stuckPartitions: number;
@@ -3453,6 +3458,11 @@ export interface components {
              * @description Records that have used up their attempts.
              */
             parked: number;
+            /**
+             * Format: int64
+             * @description Partitions that `lag` omits, because none of their replicas responded.
+             */
+            unknownPartitions: number;
             /**
              * Format: int64
              * @description Ordered partitions that wait for a failing record.

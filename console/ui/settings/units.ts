@@ -1,4 +1,4 @@
-import { countText } from '../ui/format.ts'
+import { countText } from '../format.ts'
 
 export type Unit = readonly [name: string, size: number]
 

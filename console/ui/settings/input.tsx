@@ -1,13 +1,15 @@
 import { useState } from 'preact/hooks'
-import { Segmented } from '../ui/controls.tsx'
-import { mistakeIn, settingOf, valueText, type SettingName, type SettingValue } from './sentences.ts'
+import { Segmented } from '../controls.tsx'
 import { unitFor, unitsOf } from './units.ts'
+import { mistakeIn, settingOf, valueText, type SettingName, type SettingValue } from './values.ts'
 
-/** The values that the input starts with when the user replaces null by a number. */
-const SUGGESTIONS: Partial<Record<SettingName, number>> = {
-  retentionMs: 7 * 86_400_000,
-  retentionBytes: 1e9,
-  minInSync: 2,
+/** For settings that allow null: the word before the input, and the value that it starts with. */
+const INSTEAD_OF_NULL: Partial<Record<SettingName, readonly [string, SettingValue]>> = {
+  retentionMs: ['after', 7 * 86_400_000],
+  retentionBytes: ['at', 1e9],
+  minInSync: ['at least', 2],
+  attemptsMax: ['at most', 5],
+  deadLetterTopic: ['copy them to', ''],
 }
 
 interface SettingInputProps {
@@ -17,11 +19,11 @@ interface SettingInputProps {
   onChange: (value: SettingValue) => void
 }
 
-/** The control for one setting of a topic. While its text is no number, the value is NaN. */
+/** The control for one setting. While its text is no number, the value is NaN. */
 export function SettingInput(props: SettingInputProps) {
   const { name, label, value, onChange } = props
   const setting = settingOf(name)
-  if (setting.kind !== 'number') {
+  if (setting.kind === 'word' || setting.kind === 'flag') {
     const values = (setting.kind === 'word' ? setting.words : [false, true]) as readonly SettingValue[]
     const options = values.map((each) => [each, valueText(name, each)] as const)
     return (
@@ -31,6 +33,7 @@ export function SettingInput(props: SettingInputProps) {
     )
   }
   const mistake = mistakeIn(name, value)
+  const [word, suggestion] = INSTEAD_OF_NULL[name] ?? ['set to', 1]
   return (
     <div class="setting-input">
       <div class="row">
@@ -39,13 +42,22 @@ export function SettingInput(props: SettingInputProps) {
             label={label}
             options={[
               [true, setting.nullMeans],
-              [false, name === 'retentionMs' ? 'after' : name === 'retentionBytes' ? 'at' : 'at least'],
+              [false, word],
             ]}
             value={value === null}
-            onChange={(isNull) => onChange(isNull ? null : (value ?? SUGGESTIONS[name] ?? setting.min))}
+            onChange={(isNull) => onChange(isNull ? null : (value ?? suggestion))}
           />
         )}
         {typeof value === 'number' && <AmountInput {...props} value={value} />}
+        {typeof value === 'string' && (
+          <input
+            class="input mono grow"
+            aria-label={label}
+            autocapitalize="off"
+            value={value}
+            onInput={(event) => onChange(event.currentTarget.value)}
+          />
+        )}
       </div>
       {mistake !== undefined && (
         <p class="small trouble" role="alert">

@@ -1,0 +1,173 @@
+import { may } from '../api/caller.ts'
+import { api, body } from '../api/client.ts'
+import { cluster } from '../api/cluster.ts'
+import { useQuery, type Query } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { hueOf } from '../ui/brokers.tsx'
+import { TimeChart } from '../ui/charts.tsx'
+import { countText, decimalText, plural } from '../ui/format.ts'
+import { Figures, PageHead, Section } from '../ui/layout.tsx'
+import { partitionLink, ROOT } from '../ui/links.ts'
+import type { ScreenProps } from '../ui/router.ts'
+import { Empty, Loaded } from '../ui/states.tsx'
+import { Details, Latency } from './details.tsx'
+import { Maintenance } from './maintenance.tsx'
+import { Operations, useOperations } from './operations.tsx'
+import { REFRESH_MS, useBrokers } from './use-brokers.ts'
+import { verdictOn } from './verdict.ts'
+
+const RATES_REFRESH_MS = 5_000
+
+type Member = Schemas['Broker']
+
+export function Broker({ params: [id = ''] }: ScreenProps) {
+  const query = useBrokers()
+  const operations = useOperations()
+  const broker = query.data?.find((each) => each.id === id)
+  const params = { path: { broker: id } }
+  // The result of an earlier state of the cluster must not outlive it, so the states are part of the key.
+  const states = cluster.value?.brokers.map(({ state }) => state).join()
+  const check = useQuery(
+    broker && may('observe') ? `${id} ${states}` : undefined,
+    (signal) => body(api.GET('/v1/brokers/{broker}/stop-check', { params, signal })),
+    REFRESH_MS,
+  )
+  const onChanged = (): void => [query, operations, check].forEach((each) => each.reload())
+  return (
+    <div class="broker">
+      <PageHead
+        title={`Broker ${id}`}
+        trail={[['Brokers', `${ROOT}brokers`]]}
+        lead={broker && <Lead broker={broker} all={query.data!} check={check} />}
+      >
+        {broker && (
+          <Figures
+            items={[
+              [countText(broker.leaderCount), 'partitions led'],
+              [countText(broker.replicaCount), 'replicas'],
+              [decimalText(broker.recordsPerSecond), 'records/s'],
+            ]}
+          />
+        )}
+      </PageHead>
+      <Loaded query={query} lines={8}>
+        {() =>
+          broker === undefined ? (
+            <Empty title={`Broker ${id} is not a member of this cluster`}>
+              <p class="muted">If it was removed, you can delete its data folder.</p>
+            </Empty>
+          ) : (
+            <>
+              <Notes broker={broker} check={check.problem ? undefined : check.data} />
+              <Rates id={id} />
+              <div class="columns">
+                <Details broker={broker} />
+                <Latency broker={broker} />
+              </div>
+            </>
+          )
+        }
+      </Loaded>
+      {broker && <Maintenance broker={broker} operations={operations.data ?? []} onChanged={onChanged} />}
+      <Operations query={operations} broker={id} />
+    </div>
+  )
+}
+
+function Lead({
+  broker,
+  all,
+  check,
+}: {
+  broker: Member
+  all: readonly Member[]
+  check: Query<Schemas['StopCheck']>
+}) {
+  // An old result could say that a stop is safe when it no longer is.
+  const result = check.problem ? undefined : check.data
+  const { title, tone, text } = verdictOn(broker, result, all, cluster.value?.controller !== undefined)
+  const unchecked = !may('observe')
+    ? 'To see whether you can stop it, you need the grant observe.'
+    : check.problem
+      ? `Whether you can stop it is unknown: ${check.problem.title}.`
+      : 'Checking whether you can stop it…'
+  return (
+    <>
+      <b role="status">
+        <span class={tone}>{title}</span>
+      </b>{' '}
+      {text || unchecked}
+    </>
+  )
+}
+
+function Notes({
+  broker: { reason, disk },
+  check,
+}: {
+  broker: Member
+  check: Schemas['StopCheck'] | undefined
+}) {
+  const { examples = [], partitions } = check ?? {}
+  const moreCount = partitions ? partitions.stops + partitions.unknown - examples.length : 0
+  return (
+    <>
+      {reason && (
+        <p class="note trouble">
+          <span>
+            {reason} See <a href="/docs/operations#replacing-a-disk">Replacing a disk</a>.
+          </span>
+        </p>
+      )}
+      {disk === 'full' && (
+        <p class="note trouble">Its disk is nearly full. Add space, or delete or trim topics.</p>
+      )}
+      {disk === 'stalled' && (
+        <p class="note trouble">Its disk does not complete writes. Check the disk and its mount.</p>
+      )}
+      {examples.length > 0 && (
+        <div class="note attention">
+          <b>Partitions that need this broker</b>
+          <p class="row examples">
+            {examples.map(({ topic, partition }) => (
+              <a href={partitionLink(topic, partition)}>
+                {topic} / {partition}
+              </a>
+            ))}
+            {moreCount > 0 && `and ${plural(moreCount, 'other')}`}
+          </p>
+        </div>
+      )}
+    </>
+  )
+}
+
+function Rates({ id }: { id: string }) {
+  const query = useQuery('rates', (signal) => body(api.GET('/v1/rates', { signal })), RATES_REFRESH_MS)
+  return (
+    <Section title="Records stored as leader">
+      <Loaded query={query}>
+        {({ from, to, stepMs, completeFrom, series }) => {
+          const [fromMs, toMs] = [Date.parse(from), Date.parse(to)]
+          const own = series.find(({ name }) => name === id)?.values
+          const points = Array.from({ length: (toMs - fromMs) / stepMs }, (_, step) => ({
+            atMs: fromMs + (step + 1) * stepMs,
+            value: own?.[step] ?? 0,
+          })).filter(({ atMs }) => atMs > Date.parse(completeFrom))
+          const values = points.map(({ value }) => value)
+          return (
+            <TimeChart
+              label={`In the last 15 minutes, broker ${id} stored up to ${decimalText(Math.max(0, ...values))} records per second.`}
+              unit="records/s"
+              fromMs={fromMs}
+              toMs={toMs}
+              timesMs={points.map(({ atMs }) => atMs)}
+              series={[{ hue: hueOf(id), values }]}
+              height={150}
+            />
+          )
+        }}
+      </Loaded>
+    </Section>
+  )
+}

@@ -1,0 +1,166 @@
+import { useState } from 'preact/hooks'
+import { LAG_HISTORY } from '../../src/types/group-status.ts'
+import { api, body } from '../api/client.ts'
+import { clockOffsetMs } from '../api/cluster.ts'
+import { currentBroker } from '../api/connection.ts'
+import { useQuery } from '../api/hooks.ts'
+import { TimeChart } from '../ui/charts.tsx'
+import { Button, CodeLine } from '../ui/controls.tsx'
+import { countText, decimalText, durationText, plural } from '../ui/format.ts'
+import { PageHead, Section } from '../ui/layout.tsx'
+import { ROOT, topicLink } from '../ui/links.ts'
+import type { ScreenProps } from '../ui/router.ts'
+import { Loaded } from '../ui/states.tsx'
+import { shortTimeText } from '../ui/time.ts'
+import { ChangeDialog, type Change } from './changes.tsx'
+import { Parked } from './parked.tsx'
+import { Members, Partitions } from './partitions.tsx'
+import { Settings } from './settings.tsx'
+import { memberEvents, stateOf, summaryOf } from './state.ts'
+import { addressOf, useGroup, type LoadedGroup } from './use-group.ts'
+
+export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
+  const query = useGroup(topic, name)
+  const group = query.data
+  // A dialog keeps the revision that it was opened with, although the page goes on loading newer ones.
+  const [open, setOpen] = useState<{ change: Change; group: LoadedGroup }>()
+  const [result, setResult] = useState<string>()
+  const onChange = (change: Change): void => setOpen(group && { change, group })
+  const onClose = (): void => {
+    setOpen(undefined)
+    query.reload()
+  }
+  return (
+    <div class="group">
+      <PageHead
+        title={name}
+        trail={[['Consumer groups', `${ROOT}groups`]]}
+        lead={group && <Lead group={group} />}
+      >
+        {group && (
+          <div class="row">
+            <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'pause' })}>
+              {group.paused ? 'Resume' : 'Pause'}
+            </Button>
+            <Button needs={addressOf(group).manage} onClick={() => onChange({ kind: 'seek' })}>
+              Seek
+            </Button>
+          </div>
+        )}
+      </PageHead>
+      <div role="status">{result && <p class="note group-note">{result}</p>}</div>
+      <Loaded query={query} lines={8}>
+        {(loaded) => (
+          <>
+            <LagChart group={loaded} />
+            <div class="columns">
+              <Partitions group={loaded} onChange={onChange} />
+              <Section title={loaded.members.length > 0 ? 'Members' : 'Workers'}>
+                {loaded.members.length > 0 ? (
+                  <Members group={loaded} onChange={onChange} />
+                ) : (
+                  <Workers group={loaded} />
+                )}
+              </Section>
+            </div>
+            <Parked group={loaded} onChanged={() => query.reload()} />
+            <Settings group={loaded} onChange={onChange} />
+          </>
+        )}
+      </Loaded>
+      {open && <ChangeDialog {...open} onClose={onClose} onResult={setResult} />}
+    </div>
+  )
+}
+
+function Lead({ group }: { group: LoadedGroup }) {
+  const { name, tone, text } = stateOf(summaryOf(group))
+  const { parked, lost } = group
+  return (
+    <>
+      {/* Only the state is announced, because the numbers change all the time. */}
+      <b role="status">
+        <span class={tone}>{name}.</span>
+      </b>{' '}
+      {text}{' '}
+      {parked > 0 && <span class="attention">{plural(parked, 'record is', 'records are')} parked. </span>}
+      {lost > 0 && (
+        <span class="trouble">Retention deleted {plural(lost, 'record')} before the group got to them.</span>
+      )}
+    </>
+  )
+}
+
+function LagChart({ group }: { group: LoadedGroup }) {
+  const { intervalMs, windowMs } = LAG_HISTORY
+  const { url, path } = addressOf(group)
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/topics/{topic}/groups/{group}/lag', { params: { path }, signal }))
+  const query = useQuery(url + group.id, load, intervalMs)
+  return (
+    <Section
+      title="Lag"
+      aside={
+        <>
+          {group.lagMs > 0 && <span>Oldest record: {durationText(group.lagMs)} old</span>}
+          {group.rates && <span>Arriving: {decimalText(group.rates.appended)}/s</span>}
+          {group.rates && <span>Done: {decimalText(group.rates.done)}/s</span>}
+        </>
+      }
+    >
+      <Loaded query={query}>
+        {({ samples }) => {
+          const timesMs = samples.map(({ at }) => Date.parse(at))
+          const lags = samples.map(({ lag }) => lag)
+          const toMs = query.loadedAtMs! + clockOffsetMs.peek()
+          const [firstMs = toMs] = timesMs
+          return (
+            <>
+              <TimeChart
+                label={`The lag is ${plural(group.lag, 'record')}. Its peak in the last 15 minutes was ${countText(Math.max(group.lag, ...lags))}.`}
+                unit="records"
+                fromMs={toMs - windowMs}
+                toMs={toMs}
+                timesMs={timesMs}
+                series={[{ hue: 'hue-0', values: lags }]}
+                events={memberEvents(samples)}
+              />
+              {firstMs > toMs - windowMs + 2 * intervalMs && (
+                <p class="small faint since">
+                  {samples.length === 0
+                    ? 'There are no samples yet.'
+                    : `The samples begin at ${shortTimeText(firstMs)}.`}{' '}
+                  The coordinator, broker {group.coordinator}, takes samples only while a group is active.
+                </p>
+              )}
+            </>
+          )
+        }}
+      </Loaded>
+    </Section>
+  )
+}
+
+/** Without members, the coordinator knows only the requests of the workers. */
+function Workers({ group: { topic, name, mode, fetches, partitions, rates } }: { group: LoadedGroup }) {
+  const leased = partitions.reduce((sum, partition) => sum + partition.leased, 0)
+  return (
+    <div class="stack muted">
+      <p>
+        {fetches > 0
+          ? `${leased > 0 ? `Workers are processing ${plural(leased, 'record')}.` : 'Workers are waiting for records.'} ${mode === 'queue' ? 'The workers of a queue' : 'HTTP workers'} have no names, so they are not listed.`
+          : 'No worker is asking for records right now.'}
+      </p>
+      {fetches === 0 && !rates?.done && (
+        <>
+          <p>
+            This command runs your program for each record of <a href={topicLink(topic)}>{topic}</a>:
+          </p>
+          <CodeLine
+            code={`synod work ${topic} --group ${name} --mode ${mode} --url ${currentBroker.value.url} -- ./your-program`}
+          />
+        </>
+      )}
+    </div>
+  )
+}

@@ -1,0 +1,46 @@
+import { defaultGroupConfig, groupSettings } from '../../src/types/group-settings.ts'
+import { Button } from '../ui/controls.tsx'
+import { Section } from '../ui/layout.tsx'
+import { topicLink } from '../ui/links.ts'
+import { Row, SettingRow, SettingsTable } from '../ui/settings/table.tsx'
+import type { ChangeProps } from './changes.tsx'
+import { addressOf } from './use-group.ts'
+
+const MODES = {
+  ordered: 'Each partition goes to one worker at a time, in order. A failing record holds up its partition.',
+  queue: 'Each record goes to any one worker. A failing record is retried later, while the others continue.',
+}
+
+export function Settings({ group, onChange }: ChangeProps) {
+  const { mode, config, topic } = group
+  const needs = addressOf(group).manage
+  const defaults = defaultGroupConfig(mode)
+  return (
+    <>
+      <SettingsTable title="Settings">
+        <Row name="mode" doc={MODES[mode]} value={mode} byDefault="ordered" />
+        {groupSettings.names
+          .filter((name) => mode === 'queue' || name !== 'order')
+          .map((name) => (
+            <SettingRow
+              name={name}
+              value={config[name]}
+              byDefault={defaults[name]}
+              needs={needs}
+              onChange={() => onChange({ kind: 'set', name })}
+            />
+          ))}
+      </SettingsTable>
+      <Section title="Delete this group">
+        <div class="row">
+          <p class="grow muted">
+            The topic <a href={topicLink(topic)}>{topic}</a> keeps its records.
+          </p>
+          <Button look="danger" needs={needs} onClick={() => onChange({ kind: 'delete' })}>
+            Delete group
+          </Button>
+        </div>
+      </Section>
+    </>
+  )
+}

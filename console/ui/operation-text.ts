@@ -1,0 +1,12 @@
+import type { Schemas } from '../api/types.ts'
+
+export function operationText({ kind, broker, topic, partition }: Schemas['Operation']): string {
+  return {
+    'move-replicas': `Moving the replicas of ${topic}/${partition}`,
+    'drain-broker': `Draining broker ${broker}`,
+    'remove-broker': `Removing broker ${broker}`,
+    'repair-broker': `Rebuilding the replicas of broker ${broker}`,
+    'replace-store': `Replacing the store of broker ${broker}`,
+    'unsafe-recover': `Recovering from broker ${broker} alone`,
+  }[kind]
+}

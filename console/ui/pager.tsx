@@ -1,0 +1,73 @@
+import { useRef, useState } from 'preact/hooks'
+import { useQuery, type Query } from '../api/hooks.ts'
+import { Button } from './controls.tsx'
+import { countText } from './format.ts'
+
+export const PAGE_SIZE = 100
+
+interface PagerProps {
+  /** From 0. */
+  page: number
+  total?: number
+  size?: number
+  hasNext?: boolean
+  onChange: (page: number) => void
+}
+
+export function Pager({
+  page,
+  total,
+  size = PAGE_SIZE,
+  hasNext = (page + 1) * size < (total ?? 0),
+  onChange,
+}: PagerProps) {
+  if (page === 0 && !hasNext) return null
+  const turn = (step: number): void => {
+    onChange(page + step)
+    // A short list is one section of a page.
+    if (size === PAGE_SIZE) scrollTo(0, 0)
+  }
+  return (
+    <nav class="pager row" aria-label="Pages">
+      <span class="grow muted">
+        {total === undefined
+          ? `Page ${page + 1}`
+          : `${countText(Math.min(total, page * size + 1))}–${countText(Math.min(total, (page + 1) * size))} of ${countText(total)}`}
+      </span>
+      <Button disabled={page === 0} onClick={() => turn(-1)}>
+        Previous
+      </Button>
+      <Button disabled={!hasNext} onClick={() => turn(1)}>
+        Next
+      </Button>
+    </nav>
+  )
+}
+
+/**
+ * A list that the broker splits into pages. A new `listKey` returns to the first page. The previous rows stay until the
+ * new ones arrive, so that the table does not flicker.
+ */
+export function usePages<Data extends { readonly nextPageToken?: string }>(
+  listKey: string,
+  load: (page: { pageToken?: string }, signal: AbortSignal) => Promise<Data>,
+  everyMs: number | ((shown: Data | undefined) => number),
+) {
+  const [trail, setTrail] = useState({ listKey, tokens: [] as string[] })
+  const tokens = trail.listKey === listKey ? trail.tokens : []
+  const pageToken = tokens.at(-1)
+  const shown = useRef<Query<Data & { page: number }>>({ reload() {} })
+  const latest = useQuery(
+    `${listKey} ${pageToken}`,
+    async (signal) => ({ ...(await load(pageToken ? { pageToken } : {}, signal)), page: tokens.length }),
+    typeof everyMs === 'number' ? everyMs : everyMs(shown.current.data),
+  )
+  if (latest.data !== undefined || latest.problem !== undefined) shown.current = latest
+  const { page = 0, nextPageToken = '' } = shown.current.data ?? {}
+  const onChange = (next: number): void =>
+    setTrail({
+      listKey,
+      tokens: next > page ? [...tokens.slice(0, page), nextPageToken] : tokens.slice(0, next),
+    })
+  return { query: shown.current, pager: { page, hasNext: nextPageToken !== '', onChange } }
+}

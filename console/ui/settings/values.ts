@@ -1,0 +1,31 @@
+import { GROUP_SETTINGS } from '../../../src/types/group-settings.ts'
+import type { Setting } from '../../../src/types/settings.ts'
+import { TOPIC_SETTINGS } from '../../../src/types/topic-settings.ts'
+import { amountText } from './units.ts'
+
+/** Topics and consumer groups have no setting name in common. */
+const SETTINGS = { ...TOPIC_SETTINGS, ...GROUP_SETTINGS }
+
+export type SettingName = keyof typeof SETTINGS
+export type SettingValue = number | string | boolean | null
+
+export function settingOf(name: SettingName): Setting {
+  return SETTINGS[name]
+}
+
+export function valueText(name: SettingName, value: SettingValue): string {
+  if (value === null) return settingOf(name).kind === 'name' ? 'none' : (settingOf(name).nullMeans ?? '')
+  if (typeof value === 'boolean') return value ? 'yes' : 'no'
+  return typeof value === 'number' ? amountText(name, value) : value
+}
+
+/** Why the broker would reject a value, in the units that the user sees. */
+export function mistakeIn(name: SettingName, value: SettingValue): string | undefined {
+  const setting = settingOf(name)
+  if (setting.kind === 'name' && typeof value === 'string' && !setting.pattern.test(value))
+    return 'Enter the name of a topic.'
+  if (setting.kind !== 'number' || typeof value !== 'number') return undefined
+  if (!Number.isInteger(value)) return 'Enter a whole number.'
+  if (value < setting.min) return `The minimum is ${amountText(name, setting.min)}.`
+  return value > setting.max ? `The maximum is ${amountText(name, setting.max)}.` : undefined
+}
