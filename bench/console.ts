@@ -112,7 +112,7 @@ async function measureCpu(browser: Browser, cluster: DevCluster): Promise<void> 
   const pids = pidsOf(cluster)
   // The first traffic also pays for compiling the brokers' code.
   await produceFor(url, 10 * MODEST_RATE, seconds)
-  for (const screen of [undefined, ...SCREENS, undefined]) {
+  for (const screen of [undefined, ...SCREENS.flatMap((each) => [each, undefined])]) {
     const opened = screen && (await open(browser, url, screen))
     await produceFor(url, MODEST_RATE, 2)
     const before = pids.map((pid) => cpuSeconds([pid]))
@@ -138,7 +138,7 @@ async function measureFlood(browser: Browser, url: string): Promise<void> {
   const { page, bytes } = await open(browser, url, RECORDS)
   await sleep(2_000)
   const session = await page.context().newCDPSession(page)
-  await session.send('Performance.enable')
+  await session.send('Performance.enable', { timeDomain: 'threadTicks' })
   const busySeconds = async () =>
     (await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')!.value
   await page.evaluate(`globalThis.longTasks = []
@@ -159,7 +159,7 @@ async function measureFlood(browser: Browser, url: string): Promise<void> {
   console.log(
     `${produced} records in ${tookSeconds.toFixed(1)} s: ${received - before.received} received, ${skipped} skipped, ` +
       `${kB(bytes.socket - before.bytes)} on the socket\n` +
-      `the page: ${longTasks.length} tasks over 50 ms${longest}, busy ${(busy * 100).toFixed(1)} % of the time, ` +
+      `the page: ${longTasks.length} tasks over 50 ms${longest}, its thread at ${(busy * 100).toFixed(1)} % of a core, ` +
       `${await page.locator('[role=row]').count()} rows in the DOM`,
   )
 }

@@ -14,9 +14,11 @@ export function Progress({ tail }: { tail: TailControl }) {
     <div class="records-progress small muted">
       <p class="grow">{isLive ? liveText(snapshot, isFiltered) : readText(snapshot, isFiltered)}</p>
       {isLive ? (
-        <Button look="small plain" onClick={() => setView({ from: 'earliest' })}>
-          {isFiltered ? 'Search' : 'Read'} from the start
-        </Button>
+        received > 0 && (
+          <Button look="small plain" onClick={() => setView({ from: 'earliest' })}>
+            {isFiltered ? 'Search' : 'Read'} from the start
+          </Button>
+        )
       ) : phase === 'reading' && isFiltered ? (
         <>
           <progress aria-label="Search" value={received} max={total} />
@@ -45,7 +47,7 @@ function liveText({ received, found, skipped, dropped, length }: Snapshot, isFil
 
 function readText({ phase, received, found, total }: Snapshot, isFiltered: boolean): string {
   const all = plural(Math.max(total, received), 'record')
-  const done = phase === 'following' ? '. New ones appear at the end' : ''
+  const done = phase === 'following' ? ', waiting for new ones' : ''
   if (!isFiltered) return found < total ? `${countText(found)} of ${all} read` : `${all} read${done}`
   return `${received < total ? `${countText(received)} of ` : ''}${all} searched, ${countText(found)} found${done}`
 }

@@ -51,12 +51,13 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
         role="rowgroup"
         style={{ height: `${length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
       >
+        {/* The keys are places, not records, so that a fast tail only changes the texts of its elements. */}
         {rows.map((row, index) =>
           'gap' in row ? (
-            <Gap key={`gap-${index}`} row={row} index={first + index} />
+            <Gap key={first + index} row={row} index={first + index} />
           ) : (
             <Row
-              key={positionText(row)}
+              key={first + index}
               row={row}
               index={first + index}
               columns={columns}

@@ -43,7 +43,7 @@ function Bars({
   const bucketAt = (timeMs: number) =>
     Math.max(0, Math.min(counts.length - 1, Math.floor((timeMs - startMs) / bucketMs)))
   // A young topic has few buckets, which would otherwise be very wide.
-  const slots = Math.max(counts.length, BUCKETS / 4)
+  const slots = Math.max(counts.length, BUCKETS / 2)
   const timeAt = ({ clientX, currentTarget }: PointerEvent): number => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
     return startMs + ((clientX - left) / width) * slots * bucketMs
@@ -89,7 +89,7 @@ function Bars({
           ? `${sumText(counts.slice(first, end))} from ${range.map(shortTimeText).join(' to ')}`
           : hint}
       </span>
-      <span>{shortTimeText(startMs + slots * bucketMs)}</span>
+      <span>{slots * bucketMs >= 1_000 && shortTimeText(startMs + slots * bucketMs)}</span>
     </div>
   )
 }

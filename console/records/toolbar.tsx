@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
 import { Button, CopyButton, Segmented } from '../ui/controls.tsx'
 import { countText, decimalText } from '../ui/format.ts'
@@ -20,6 +20,10 @@ export function Toolbar({ topic, tail, wantsColumns }: ToolbarProps) {
   const { query, snapshot } = tail
   const { receivedPerSecond = 0, foundPerSecond = 0 } = snapshot ?? {}
   const hasRate = tail.isLive && query.filter !== '' && receivedPerSecond > 0
+  const partitions = useMemo(
+    () => topic.partitions.map(({ partition }) => <option>{partition}</option>),
+    [topic.partitions.length],
+  )
   // An offset means nothing in another partition.
   const choosePartition = (partition: string) =>
     setView({ partition, ...(isOffset(query.from) && { from: 'earliest' }) })
@@ -37,9 +41,7 @@ export function Toolbar({ topic, tail, wantsColumns }: ToolbarProps) {
             onChange={(event) => choosePartition(event.currentTarget.value)}
           >
             <option value="">all</option>
-            {topic.partitions.map(({ partition }) => (
-              <option>{partition}</option>
-            ))}
+            {partitions}
           </select>
         </label>
       )}

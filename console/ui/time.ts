@@ -33,9 +33,14 @@ export function dateTimeText(time: string | number): string {
   return `${inputTime(time).replace('T', ' ')} ${zoneName(time)}`
 }
 
+/** Creating a format is slow, and a live list names the zone ten times a second. */
+let zoneFormat: Intl.DateTimeFormat | undefined
+
 /** UTC, CET or GMT+1 */
 export function zoneName(time: string | number = Date.now()): string {
   if (timeZone.value === 'UTC') return 'UTC'
-  const parts = new Intl.DateTimeFormat(undefined, { timeZoneName: 'short' }).formatToParts(new Date(time))
+  const parts = (zoneFormat ??= new Intl.DateTimeFormat(undefined, { timeZoneName: 'short' })).formatToParts(
+    new Date(time),
+  )
   return parts.find(({ type }) => type === 'timeZoneName')?.value ?? ''
 }

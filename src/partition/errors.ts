@@ -69,7 +69,7 @@ export function offsetTrimmed(from: number, logStart: number): SynodError {
 
 export function outOfRange(from: number, highWatermark: number): SynodError {
   return new SynodError('offset-out-of-range', `Offset ${from} is beyond the end ${highWatermark}.`, {
-    hint: `Take ${highWatermark} or below, or latest.`,
+    hint: `Use an offset up to ${highWatermark}, or start at latest.`,
     facts: { highWatermark },
   })
 }

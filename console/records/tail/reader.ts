@@ -45,6 +45,10 @@ export class Reader {
       .map(([partition]) => partition)
   }
 
+  get isCaughtUp(): boolean {
+    return this.total !== undefined && this.behind.length === 0
+  }
+
   /** Starts, or continues after the last record. */
   open(): void {
     this.close()

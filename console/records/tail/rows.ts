@@ -11,6 +11,7 @@ const VALUE_BYTES_MAX = 1_024
 const LABEL_CHARACTERS_MAX = 100
 /** More than a wide screen shows in one line. */
 const LINE_CHARACTERS_MAX = 200
+const CONTEXT_CHARACTERS = 24
 
 /** As much of a record as a row can show. */
 export interface Entry {
@@ -65,12 +66,27 @@ function lineOf({ form, size, head }: Entry, terms: readonly Term[]): Token[] {
   if (form === undefined) return [{ kind: 'punctuation', text: 'tombstone' }]
   if (form === 'bytes') return [{ kind: 'punctuation', text: `${bytesText(size)} ${head}` }]
   if (size === 0) return [{ kind: 'punctuation', text: 'empty' }]
-  if (form === 'text') return marked(terms, { kind: 'plain', text: head })
-  const line: Token[] = []
-  let characters = 0
-  for (const token of inline(head)) {
-    line.push(...marked(terms, token))
-    if ((characters += token.text.length) > LINE_CHARACTERS_MAX) break
+  const tokens = form === 'text' ? [{ kind: 'plain', text: head } as const] : [...inline(head)]
+  return excerpt(tokens.flatMap((token) => marked(terms, token)))
+}
+
+/** As much as fits a line. It begins shortly before the first match, if that would be out of sight. */
+function excerpt(tokens: readonly Token[]): Token[] {
+  const before = tokens.slice(
+    0,
+    Math.max(
+      0,
+      tokens.findIndex(({ isMarked }) => isMarked),
+    ),
+  )
+  const matchAt = before.reduce((sum, { text }) => sum + text.length, 0)
+  const start = matchAt > 2 * CONTEXT_CHARACTERS ? matchAt - CONTEXT_CHARACTERS : 0
+  const line: Token[] = start > 0 ? [{ kind: 'punctuation', text: '…' }] : []
+  let at = -start
+  for (const token of tokens) {
+    const text = token.text.slice(Math.max(0, -at), Math.max(0, LINE_CHARACTERS_MAX - at))
+    if (text !== '') line.push({ ...token, text })
+    at += token.text.length
   }
   return line
 }

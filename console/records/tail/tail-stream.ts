@@ -13,12 +13,14 @@ export function tailStream(
   const subscriptions = new Subscriptions(link)
   const tail = new Tail(request.query, request.view, subscriptions)
   let posted = ''
-  const timer = setInterval(() => {
+  let hasCaughtUp = false
+  const tick = (): void => {
     const snapshot = tail.tick(performance.now())
     const text = JSON.stringify(snapshot)
     if (text !== posted) link.post(snapshot)
     posted = text
-  }, TICK_MS)
+  }
+  const timer = setInterval(tick, TICK_MS)
   return {
     start() {
       subscriptions.forget()
@@ -27,6 +29,10 @@ export function tailStream(
     onFrame(frame, values, part) {
       subscriptions.receive(frame, values, part)
       tail.advance(performance.now())
+      // The first rows do not wait for the timer.
+      if (hasCaughtUp || !tail.reader.isCaughtUp) return
+      hasCaughtUp = true
+      tick()
     },
     onCommand: (view) => tail.show(view),
     close() {

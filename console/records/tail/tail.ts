@@ -58,8 +58,7 @@ export class Tail {
 
   /** Call this at a steady pace. It returns what the page should show now. */
   tick(nowMs: number): Snapshot {
-    const { behind, problem, total } = this.reader
-    const isCaughtUp = total !== undefined && behind.length === 0
+    const { behind, problem, total, isCaughtUp } = this.reader
     // A stopped search shows all that it has found.
     this.#release(this.#view.isHeld && !this.#isLive ? [] : behind)
     this.advance(nowMs)

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
+import { rowOf } from '../../../console/records/tail/rows.ts'
 import { parseFilter, type Term } from '../../../console/records/values/filter.ts'
 import { jsonTokens } from '../../../console/records/values/json.ts'
 import { marked, matches } from '../../../console/records/values/match.ts'
@@ -71,4 +72,23 @@ test('the matching fields and texts are marked', () => {
     marks.map(({ text }) => text),
     ['75', 'Love'],
   )
+})
+
+test('a row begins shortly before a match that would be out of sight', () => {
+  const head = `${'x'.repeat(500)}needle${'y'.repeat(500)}`
+  const entry = {
+    partition: 0,
+    offset: 0,
+    timeMs: 0,
+    key: '',
+    form: 'text',
+    size: head.length,
+    head,
+  } as const
+  const texts = (filter: string) =>
+    rowOf(entry, [], termsOf(filter))
+      .cells.flat()
+      .map(({ text }) => text)
+  assert.deepEqual(texts('needle'), ['…', 'x'.repeat(24), 'needle', 'y'.repeat(170)])
+  assert.deepEqual(texts(''), ['x'.repeat(200)])
 })
