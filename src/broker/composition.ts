@@ -226,7 +226,7 @@ export class Composition {
     await audit.flush()
     this.halt()
     this.#control?.stop(new SynodError('draining', 'The broker is shutting down.', { retryAfterMs: 500 }))
-    await transport.stop()
+    await transport.stop({ isGraceful: true })
     await this.hosting.settled()
     await voteEligibility.stop()
     await this.#options.store.close()

@@ -168,7 +168,8 @@ export class HttpTransport implements Transport {
   }
 
   /** Closes every lane and the listener. Resolves when all sockets are closed. */
-  async stop(): Promise<void> {
+  async stop({ isGraceful = false } = {}): Promise<void> {
+    if (isGraceful) await this.#incoming?.sayGoodbye()
     this.#isStopped = true
     clearInterval(this.#silenceTimer)
     for (const [broker, link] of this.#links) this.#disconnect(broker, link)

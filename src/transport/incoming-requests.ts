@@ -9,7 +9,13 @@ import {
   type EncodedFrame,
   type ReceivedFrame,
 } from './codec/frames.ts'
-import { decodeCancel, decodeRequest, encodeResponse, encodeError } from './codec/request-codec.ts'
+import {
+  decodeCancel,
+  decodeRequest,
+  encodeResponse,
+  encodeError,
+  GOODBYE_ID,
+} from './codec/request-codec.ts'
 import { REQUEST_DEADLINE_MS_MAX, OUTSTANDING_REQUESTS_MAX, SMALL_RESPONSE_BYTES_MAX } from './limits.ts'
 import type { QuietLog } from './quiet-log.ts'
 import type { PeerRequest, TransportHandlers } from './transport.ts'
@@ -28,6 +34,7 @@ export interface IncomingRequestsOptions {
 export class IncomingRequests {
   readonly #options: IncomingRequestsOptions
   readonly #running = new Map<number, RunningRequest>()
+  #lastId = 0
 
   constructor(options: IncomingRequestsOptions) {
     this.#options = options
@@ -45,6 +52,12 @@ export class IncomingRequests {
     }
   }
 
+  /** Tells the peer which of its requests have arrived. No further request may be received afterwards. */
+  sayGoodbye(): void {
+    const facts = { lastId: this.#lastId }
+    this.#replyError(GOODBYE_ID, new SynodError('draining', 'The broker is shutting down.', { facts }))
+  }
+
   /** Aborts all running requests. */
   close(): void {
     for (const running of this.#running.values()) running.abort(new Error('The lane of the request broke.'))
@@ -59,6 +72,7 @@ export class IncomingRequests {
 
   #onRequest(frame: ReceivedFrame, reader: ByteReader): void {
     const { id, deadlineMs, kind, body } = decodeRequest(reader)
+    this.#lastId = Math.max(this.#lastId, id)
     if (this.#running.has(id)) throw new MalformedBytesError(`Request ${id} is already running.`)
     if (this.#running.size >= OUTSTANDING_REQUESTS_MAX) {
       this.#replyError(

@@ -1,6 +1,6 @@
 import { SynodError } from '../errors.ts'
 import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './codec/frames.ts'
-import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
+import { encodeCancel, encodeRequest, GOODBYE_ID, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
 import type { OutgoingFrame, QueueHandle } from './lanes/lane-queue.ts'
 import type { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
@@ -19,8 +19,8 @@ interface Pending {
 }
 
 /**
- * The in-flight requests to one peer. Each settles exactly once. A failure is `PeerUnreachable` if the request was
- * never sent, and `PeerLost` if it may have been executed.
+ * The in-flight requests to one peer. Each settles exactly once. A failure is `PeerUnreachable` if the request
+ * never arrived, and `PeerLost` if it may have been executed.
  */
 export class PendingRequests {
   readonly #lane: RequestLane
@@ -73,7 +73,8 @@ export class PendingRequests {
   }
 
   failed(id: number, error: SynodError): void {
-    this.#settle(id)?.reject(error)
+    if (id === GOODBYE_ID) this.#rejectAfter(Number(error.facts['lastId']))
+    else this.#settle(id)?.reject(error)
   }
 
   /** Rejects all pending requests. Those that were sent may have been executed. */
@@ -83,6 +84,12 @@ export class PendingRequests {
       if (pending === undefined) continue
       pending.reject(pending.isSent ? new PeerLost(detail) : new PeerUnreachable(detail))
     }
+  }
+
+  /** The peer has stopped before these requests arrived, so they can safely go to another broker. */
+  #rejectAfter(lastId: number): void {
+    for (const [id, { isSent }] of this.#pending)
+      if (isSent && id > lastId) this.#settle(id)?.reject(new PeerUnreachable('The broker has stopped.'))
   }
 
   #frameOf(id: number, pending: Pending, request: PeerRequest, deadlineAtMs: number): OutgoingFrame {

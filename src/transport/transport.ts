@@ -26,7 +26,8 @@ export interface Transport {
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Uint8Array>
-  stop(): Promise<void>
+  /** `isGraceful` first sends the queued responses, and tells the peers which of their requests have not arrived. */
+  stop(options?: { readonly isGraceful: boolean }): Promise<void>
 }
 
 export interface PeerAddress {

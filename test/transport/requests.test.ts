@@ -51,6 +51,24 @@ test('the very first request waits for the lane that is being opened', async (t)
   })
 })
 
+test('a broker that stops gracefully sends its last responses, and a request on its way counts as not sent', async (t) => {
+  const [one, two] = await pair(t)
+  await firstAnswer(one)
+  const responders: ((body: Uint8Array) => void)[] = []
+  two.handlers.onRequestDo = () => new Promise((resolve) => responders.push(resolve))
+  const outcome = () =>
+    one.transport.request(TWO, ECHO, { timeoutMs: 60_000 }).then(String, (error: Error) => error.constructor)
+  const outcomes = [outcome(), outcome()]
+  await eventually(() => assert.equal(responders.length, 2))
+  outcomes.push(outcome())
+  // The third request is now written, but broker 2 reads it only in the next iteration.
+  await new Promise(setImmediate)
+  responders[0]!(Buffer.from('answered'))
+  await two.transport.stop({ isGraceful: true })
+  assert.deepEqual(await Promise.all(outcomes), ['answered', PeerLost, PeerUnreachable])
+  assert.equal(responders.length, 2)
+})
+
 test('many requests at once, large and small, each get their own response', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)

@@ -83,6 +83,12 @@ export class IncomingLane {
     request.on('end', () => this.close())
   }
 
+  /** Stops reading, and queues the last response. */
+  sayGoodbye(): void {
+    this.#reader.close()
+    if (this.#isProven) this.#requests?.sayGoodbye()
+  }
+
   close(): void {
     if (this.#hasEnded) return
     this.#hasEnded = true

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { BrokerId } from '../../types/ids.ts'
 import { RequestProblem, headerOf, brokerHeader } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
@@ -93,6 +94,12 @@ export class IncomingLanes {
 
   admit(broker: BrokerId): void {
     this.#removed.delete(broker)
+  }
+
+  /** Stops reading, and resolves when the queued responses have been written. Call `close` next. */
+  async sayGoodbye(): Promise<void> {
+    for (const lane of this.#all) lane.sayGoodbye()
+    await nextIteration()
   }
 
   close(): void {

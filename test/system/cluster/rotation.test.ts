@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { randomBytes, randomUUID, X509Certificate } from 'node:crypto'
+import { randomBytes, X509Certificate } from 'node:crypto'
 import { Agent } from 'node:https'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,11 +22,6 @@ class Load {
   readonly failures: string[] = []
   /** The CAs that the clients trust. */
   ca: string[]
-  /**
-   * On a busy machine, a stopping broker can cut off a forwarded request, with or without TLS. An idempotency key lets
-   * the forwarding broker repeat it. Requests during a rotation have no key, so a single broken lane would show.
-   */
-  isIdempotent = false
   readonly #kept = new Agent({ keepAlive: true })
   readonly #running = new Map<TlsBroker, Promise<unknown>>()
 
@@ -48,11 +43,7 @@ class Load {
     await running
   }
 
-  async call(
-    url: string,
-    init: { method?: string; body?: string; headers?: Record<string, string> } = {},
-    keepsConnection = false,
-  ) {
+  async call(url: string, init: { method?: string; body?: string } = {}, keepsConnection = false) {
     if (url.startsWith('https:'))
       return tlsCall(url, { ...init, ca: this.ca, agent: keepsConnection && this.#kept })
     const response = await fetch(url, init)
@@ -69,12 +60,9 @@ class Load {
   async #produce(broker: TlsBroker, keepsConnection: boolean): Promise<void> {
     const url = `${broker.url}/v1/topics/orders/records`
     for (await sleep(0); this.#running.has(broker); await sleep(10)) {
-      const headers = this.isIdempotent ? { 'idempotency-key': randomUUID() } : {}
-      const { status, text } = await this.call(
-        url,
-        { method: 'POST', body: 'x', headers },
-        keepsConnection,
-      ).catch((error: unknown) => ({ status: 0, text: String(error) }))
+      const { status, text } = await this.call(url, { method: 'POST', body: 'x' }, keepsConnection).catch(
+        (error: unknown) => ({ status: 0, text: String(error) }),
+      )
       if (status === 200 || status === 201) this.acknowledged++
       else this.failures.push(`broker ${broker.id}: ${status} ${text}`)
     }
@@ -100,11 +88,9 @@ test('a plain cluster moves to TLS and changes its certificates, CA and secret, 
       for (const partition of await partitionsAt(broker)) assert.equal(partition.inSync?.length, 3)
     })
   const restart = async (broker: TlsBroker, flags: readonly string[]) => {
-    load.isIdempotent = true
     await load.remove(broker)
     await load.continues()
     await broker.stop()
-    load.isIdempotent = false
     await broker.start([...bothPorts(broker.certificates), ...flags])
     await inSync(broker)
     load.add(broker)
