@@ -13,19 +13,25 @@ import { runBrokers } from './world.ts'
 
 testDeterminism(runBrokers)
 testRegressionSeeds(runBrokers, 'test/sim-brokers/seeds.txt')
-testSeeds(runBrokers, 1, 500)
+
+const FIRST_SEEDS = 60
+const injected = new Set<string>()
+let storedCount = 0
+
+async function runAndCollect(seed: number) {
+  const report = await runBrokers(seed)
+  if (seed > FIRST_SEEDS) return report
+  for (const name of report.injected) injected.add(name)
+  storedCount += report.statistics['records stored']
+  return report
+}
+
+testSeeds(runAndCollect, 1, 500)
 
 test(
   'the first seeds inject every kind of fault and absence, and store records',
   { skip: SKIPPED_WITH_FEW_SEEDS },
-  async () => {
-    const injected = new Set<string>()
-    let storedCount = 0
-    for (const seed of seedsFrom(1, 60)) {
-      const report = await runBrokers(seed)
-      for (const name of report.injected) injected.add(name)
-      storedCount += report.statistics['records stored']
-    }
+  () => {
     const absences = ['down', 'isolated', 'stalled', 'paused']
     const outcomes = ['trim', 'retention', 'repair']
     for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
@@ -40,12 +46,12 @@ test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_S
       ...NO_MUTANT,
       swarm: { brokerCount: 3, dataLoss, bitFlipEveryMs: Infinity, offlineCorruptionsMax: 0 },
     }
-    const injected = new Set<string>()
+    const losses = new Set<string>()
     for (const seed of seedsFrom(1, 3)) {
       const report = await runBrokers(seed, { mutant: faulty })
       assert.equal(report.violation?.message, undefined, `seed ${seed}, ${dataLoss}`)
-      for (const name of report.injected) injected.add(name)
+      for (const name of report.injected) losses.add(name)
     }
-    assert.ok(injected.has(dataLoss), `No seed injected '${dataLoss}'.`)
+    assert.ok(losses.has(dataLoss), `No seed injected '${dataLoss}'.`)
   }
 })

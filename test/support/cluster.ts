@@ -9,6 +9,7 @@ import type { AppendRequest, ReadRequest } from '../../src/types/log.ts'
 import type { RecordDraft } from '../../src/types/record.ts'
 import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Topic } from '../../src/types/topic.ts'
+import { pauseAsyncHooks } from './async-hooks.ts'
 import { MemoryNetwork } from './memory-transport.ts'
 import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
@@ -40,6 +41,7 @@ export class TestCluster {
   constructor(t: TestContext, options: ClusterOptions = {}) {
     this.#options = options
     this.ids = Array.from({ length: options.size ?? 3 }, (_, place) => place + 1)
+    t.after(pauseAsyncHooks())
     t.after(async () => {
       for (const broker of this.#running.values()) await broker.kill()
     })
@@ -117,17 +119,17 @@ export class TestCluster {
 
   /** Lets time pass until `check` does not throw; after `withinMs` of virtual time its last error is thrown. */
   async until<T>(check: () => T, options: { readonly withinMs?: number } = {}): Promise<T> {
-    const giveUpMs = this.clock.nowMs() + (options.withinMs ?? 20_000)
-    for (;;) {
-      await turns(STEP_TURNS)
-      for (const { failures } of this.brokers) if (failures.length > 0) throw failures[0]
+    let result!: T
+    await this.#advance(options.withinMs, (isLast) => {
       try {
-        return check()
+        result = isLast ? check() : withoutStackTraces(check)
+        return true
       } catch (error) {
-        if (this.clock.nowMs() >= giveUpMs) throw error
+        if (isLast) throw error
+        return false
       }
-      this.clock.advance(STEP_MS)
-    }
+    })
+    return result
   }
 
   /** Lets time pass until the promise is settled. */
@@ -135,13 +137,25 @@ export class TestCluster {
     let isSettled = false
     const settled = () => (isSettled = true)
     promise.then(settled, settled)
-    await this.until(() => assert.ok(isSettled, 'The promise is still open.'), options)
+    await this.#advance(options.withinMs, () => isSettled)
+    assert.ok(isSettled, 'The promise is still open.')
     return promise
   }
 
   async pass(ms: number): Promise<void> {
-    const untilMs = this.clock.nowMs() + ms
-    await this.until(() => assert.ok(this.clock.nowMs() >= untilMs), { withinMs: ms + STEP_MS })
+    await this.#advance(ms, () => false)
+  }
+
+  /** Advances the time in steps until `isDone` returns true, or for `forMs`. */
+  async #advance(forMs: number | undefined, isDone: (isLast: boolean) => boolean): Promise<void> {
+    const endMs = this.clock.nowMs() + (forMs ?? 20_000)
+    for (;;) {
+      await turns(STEP_TURNS)
+      for (const { failures } of this.#running.values()) if (failures.length > 0) throw failures[0]
+      const isLast = this.clock.nowMs() >= endMs
+      if (isDone(isLast) || isLast) return
+      this.clock.advance(STEP_MS)
+    }
   }
 
   /** Checks that the promise is rejected with this code, and returns the error. */
@@ -228,6 +242,17 @@ export class TestCluster {
       .flatMap((batch) => batch.records)
       .filter((record) => record.offset >= from)
       .map((record) => Buffer.from(record.value).toString())
+  }
+}
+
+/** A check may fail thousands of times before it passes, and the stack traces are the most expensive part of that. */
+function withoutStackTraces<T>(check: () => T): T {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 0
+  try {
+    return check()
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit
   }
 }
 

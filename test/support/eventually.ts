@@ -5,14 +5,17 @@ export async function eventually<T>(
   check: () => T | Promise<T>,
   options: { readonly timeoutMs?: number } = {},
 ): Promise<T> {
-  const deadline = performance.now() + (options.timeoutMs ?? 5_000)
+  const startMs = performance.now()
+  const deadline = startMs + (options.timeoutMs ?? 5_000)
   for (;;) {
     try {
       return await check()
     } catch (error) {
       if (performance.now() >= deadline) throw error
     }
-    await new Promise((resolve) => setTimeout(resolve, 5))
+    // Many checks send a request. During a long wait, they would take the CPU from the brokers that the test waits for.
+    const pauseMs = Math.min(50, 5 + (performance.now() - startMs) / 20)
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }
 

@@ -1,4 +1,5 @@
 import { InvariantError } from '../../../src/types/invariant.ts'
+import { pauseAsyncHooks } from '../async-hooks.ts'
 import type { EventQueue } from '../event-queue.ts'
 import type { SimulationContext } from './context.ts'
 import { Violation, type Rule } from './judge.ts'
@@ -44,7 +45,9 @@ export class Runner {
   /** Runs a scenario with the mutant installed, and reports the first violation. */
   async run(mutant: SharedMutant, scenario: () => Promise<void>): Promise<RunResult> {
     const uninstall = mutant.install?.()
+    const resumeHooks = pauseAsyncHooks()
     const violation = await scenario().then(() => undefined, asViolation)
+    resumeHooks()
     uninstall?.()
     const { hash, lines } = this.#context.trace
     return { violation, hash, lines, eventCount: this.#eventCount }
