@@ -1,10 +1,11 @@
-// Runs the compiled tests and prints the time of each file.
+// Runs the compiled tests and prints the time of each process.
 // Usage: node dist/test/run.js [--long] [--concurrency N] [PATH_PREFIX ...]
-import { readdirSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { run } from 'node:test'
 import { spec, type TestEvent } from 'node:test/reporters'
+import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 
 /** Fault injection, fuzzing and scenarios with real brokers are long, except for the smoke tests. Slowest first. */
@@ -13,7 +14,23 @@ const SMOKE = 'system/smoke/'
 /** The simulators run with few seeds in the short suite, and with all seeds and mutants in the long one. */
 const SIMULATORS = ['sim-brokers/', 'sim/']
 /** Slow files start first, so that the run does not end with one file running alone. */
-const START_ORDER = [...SIMULATORS, ...LONG, 'clients/', 'tidy', 'transport/', '']
+const START_ORDER = [
+  'sim/sim',
+  'sim-brokers/sim',
+  'sim-brokers/more',
+  ...SIMULATORS,
+  ...LONG,
+  'clients/',
+  'tidy',
+  'transport/',
+  '',
+]
+/** In these folders, loading and warming up the code takes longer than most tests, so the files of a subfolder share a process. */
+const SHARING =
+  /^(broker|bugs|cli|console|consumer-groups|controller|detector|gateway|history|partition|paxos|statistics|storage|time|trace|transport)\//
+/** A file keeps its own process if it has top-level hooks or `await`, or if it measures or changes the process. */
+const NEEDS_OWN_PROCESS =
+  /^(before|after)\w*\(|^(const .* = )?await |memoryUsage|cpuUsage|node:v8|globalThis/m
 
 const { values: options, positionals } = parseArgs({
   options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
@@ -22,6 +39,8 @@ const { values: options, positionals } = parseArgs({
 const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
 const isShortSuite = options.long !== true && prefixes.length === 0
 if (isShortSuite) process.env['FEW_SEEDS'] = '1'
+// Tests stay on loopback, and with this variable every process of Node 20 needs more than twice as long to start.
+delete process.env['NODE_EXTRA_CA_CERTS']
 
 function isSelected(name: string): boolean {
   const isIn = (list: readonly string[]): boolean => list.some((prefix) => name.startsWith(prefix))
@@ -36,7 +55,24 @@ const names = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
 const unmatched = prefixes.find((prefix) => !names.some((name) => name.startsWith(prefix)))
 if (unmatched !== undefined) throw new Error(`No test file starts with test/${unmatched}.`)
-const nameByFile = new Map(names.map((name) => [resolve('dist/test', name.replace(/ts$/, 'js')), name]))
+
+const compiled = (name: string): string => resolve('dist/test', name.replace(/ts$/, 'js'))
+const namesByProcess = new Map<string, string[]>()
+for (const name of names) {
+  const isShared = SHARING.test(name) && !NEEDS_OWN_PROCESS.test(readFileSync(`test/${name}`, 'utf8'))
+  const key = isShared ? `${dirname(name)}/` : name
+  namesByProcess.set(key, [...(namesByProcess.get(key) ?? []), name])
+}
+
+/** The module that a process runs, and its name in the output. */
+function entryOf([key, members]: [string, string[]]): [file: string, name: string] {
+  if (members.length === 1) return [compiled(members[0]!), members[0]!]
+  const file = compiled(`${key}all-tests.ts`)
+  const modules = ['support/async-hooks.ts', ...members].map((name) => pathToFileURL(compiled(name)).href)
+  writeFileSync(file, modules.map((url) => `import ${JSON.stringify(url)}\n`).join(''))
+  return [file, `${key} (${members.length} files)`]
+}
+const nameByFile = new Map([...namesByProcess].map(entryOf))
 
 /** Passes the events on, sets the exit code, and inserts the file times before the summary. */
 async function* withFileTimes(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
