@@ -12,18 +12,18 @@ export interface Screen {
 export const SCREENS: readonly Screen[] = [
   { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
 
-  { path: /^topics$/, load: async () => (await import('../topics/topic-list.tsx')).TopicList },
-  { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/topic.tsx')).Topic },
+  { path: /^topics$/, load: async () => (await import('../topics/screens.ts')).TopicList },
+  { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/screens.ts')).Topic },
 
   {
     path: /^topics\/([^/]+)\/(\d+)$/,
     load: async () => (await import('../partition/partition.tsx')).Partition,
   },
 
-  { path: /^groups$/, load: async () => (await import('../groups/group-list.tsx')).GroupList },
-  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await import('../groups/group.tsx')).Group },
-  { path: /^brokers$/, load: async () => (await import('../brokers/broker-list.tsx')).BrokerList },
-  { path: /^brokers\/(\d+)$/, load: async () => (await import('../brokers/broker.tsx')).Broker },
+  { path: /^groups$/, load: async () => (await import('../groups/screens.ts')).GroupList },
+  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await import('../groups/screens.ts')).Group },
+  { path: /^brokers$/, load: async () => (await import('../brokers/screens.ts')).BrokerList },
+  { path: /^brokers\/(\d+)$/, load: async () => (await import('../brokers/screens.ts')).Broker },
 
   {
     path: /^learn(?:\/([1-9]))?$/,
