@@ -98,7 +98,7 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
           act={async () => start()}
           onClose={() => setAsking(false)}
         >
-          <p>This request changes the real cluster at {location.host}. You may not be able to undo it.</p>
+          <p>This changes the cluster at {location.host}, and may be permanent.</p>
           {operationId === 'createKey' && !needsKey && <p>{FIRST_KEY_WARNING}</p>}
         </Confirm>
       )}

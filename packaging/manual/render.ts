@@ -1,6 +1,6 @@
 /** Renders the Markdown files into the manual that brokers serve at /docs. bundle.mjs runs it. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path/posix'
+import { dirname, join } from 'node:path/posix'
 import { gzipSync } from 'node:zlib'
 import { Marked, type Token, type Tokens } from 'marked'
 import { anchorOf, codeBlock, heading, html, table } from '../../src/gateway/docs/site/html.ts'
@@ -36,8 +36,7 @@ function render(source: Source, all: readonly Source[]): { page: ManualPage; sec
         return heading(token.depth, ids.get(token) ?? '', { html: this.parser.parseInline(token.tokens) })
           .html
       },
-      code: ({ text, lang = '' }) =>
-        codeBlock(text, lang || (/^[{[]/.test(text) ? 'json-output' : 'output')).html,
+      code: ({ text, lang = '' }) => codeBlock(text, lang || languageOf(text)).html,
       table({ header, rows }) {
         const cell = ({ tokens }: Tokens.TableCell) => ({ html: this.parser.parseInline(tokens) })
         return table(
@@ -51,9 +50,9 @@ function render(source: Source, all: readonly Source[]): { page: ManualPage; sec
         if (address !== undefined) return html`<a href="${address}">${label}</a>`.html
         // A package has no source code, so the page names the file instead of linking to it.
         const path = pathOf(href, source)
-        const isNamed = path.includes(plainText(tokens)) || plainText(tokens).includes(basename(path))
-        return html`<span class="source" title="${path}">${label}</span
-          >${!isNamed && html` <small>(<code>${path}</code>)</small>`}`.html
+        if (!path.includes(plainText(tokens)))
+          return html`${label} <small>(<code>${path}</code>)</small>`.html
+        return html`<span class="source" title="${path}">${label}</span>`.html
       },
       // Text such as <pid> is meant literally.
       html: ({ text }) => (text.startsWith('<!--') ? '' : html`${text}`.html),
@@ -93,6 +92,13 @@ function render(source: Source, all: readonly Source[]): { page: ManualPage; sec
     },
     sections: sections.map((section) => ({ ...section, text: section.text.replaceAll(/\s+/g, ' ').trim() })),
   }
+}
+
+/** A block without a language is a diagram, a command that the tests do not run, or the output of a command. */
+function languageOf(code: string): string {
+  if (/[│─]/.test(code)) return 'text'
+  if (/^(?:curl|npx|npm|synod) [^\d]/.test(code)) return 'sh'
+  return /^[{[]/.test(code) ? 'json-output' : 'output'
 }
 
 /** Where a link leads on a broker. Undefined for source code. */

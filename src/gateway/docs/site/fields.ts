@@ -154,7 +154,7 @@ export function sampleOf(given: Schema, schemas: Schemas, depth = 0): unknown {
   if (choice !== undefined) return sampleOf(choice, schemas, depth)
   if (schema.items !== undefined) return depth > DEPTH_MAX ? [] : [sampleOf(schema.items, schemas, depth + 1)]
   const [type] = [schema.type].flat()
-  if (type === 'integer' || type === 'number') return Math.max(0, schema.minimum ?? 0)
+  if (type === 'integer' || type === 'number') return 0
   if (type !== 'object' || depth > DEPTH_MAX) return type === 'boolean' ? false : '…'
   const members = Object.entries(schema.properties ?? {})
     .map(([name, member]) => [name, sampleOf(member, schemas, depth + 1)] as const)

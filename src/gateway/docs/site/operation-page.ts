@@ -171,7 +171,7 @@ function sampleResponse(
 ): string | undefined {
   const content = successes.map(([, response]) => response.content?.['application/json']).find(Boolean)
   const text = content && JSON.stringify(content.example ?? sampleOf(content.schema ?? {}, schemas), null, 2)
-  return text === '{}' ? undefined : text
+  return text === '{}' ? undefined : text?.replaceAll(/\[\s+(\S+)\s+\]/g, '[$1]')
 }
 
 /** Radio buttons choose the language, so the tabs work without a script. */
