@@ -120,6 +120,7 @@ const CONSOLE_BASE = [
   'snippets',
   'access/requirements.ts',
   'gateway/console/served.ts',
+  'gateway/docs/site/search-entry.ts',
   '../clients/typescript/src/generated',
   '../clients/typescript/src/problem.ts',
 ]

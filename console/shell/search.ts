@@ -1,4 +1,4 @@
-import type { SearchEntry } from '../../src/types/search-entry.ts'
+import type { SearchEntry } from '../../src/gateway/docs/site/search-entry.ts'
 import { api, body } from '../api/client.ts'
 import { SERVED } from '../api/served.ts'
 import { brokerLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'

@@ -38,6 +38,6 @@ function joined(parts: readonly string[]): string {
 }
 
 /** Quotes the text as one word of a shell command, unless it is safe as it is. */
-export function shellWord(text: string): string {
+function shellWord(text: string): string {
   return /^[\w%+,./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

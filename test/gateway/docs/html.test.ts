@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { html, prose } from '../../../src/gateway/docs/site/html.ts'
+import { codeBlock, html, prose } from '../../../src/gateway/docs/site/html.ts'
 
 describe('html', () => {
   test('escapes values in text and attributes, and never twice', () => {
@@ -13,4 +13,12 @@ describe('html', () => {
   test('renders backticks as code', () => {
     assert.equal(prose('Send `<x>` again.').html, 'Send <code>&lt;x&gt;</code> again.')
   })
+})
+
+test('code is coloured by its language, and a string hides what it contains', () => {
+  const coloured = [...codeBlock('{"a":"null <1>","b":null}', 'json').html.matchAll(/"code-(\w+)">(.*?)</g)]
+  assert.deepEqual(
+    coloured.map(([, kind, text = '']) => `${kind} ${text.replaceAll('&quot;', '')}`),
+    ['name a', 'string null &lt;1&gt;', 'name b', 'keyword null'],
+  )
 })

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { rankDocs } from '../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../src/errors.ts'
 import { operationsOf, type ApiDocument } from '../../../src/snippets/openapi.ts'
-import type { SearchEntry } from '../../../src/types/search-entry.ts'
+import type { SearchEntry } from '../../../src/gateway/docs/site/search-entry.ts'
 import { VERSION } from '../../../src/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
 

@@ -19,7 +19,7 @@ const ENUM_SHOWN_MAX = 12
 const DEPTH_MAX = 5
 
 /** Replaces a reference by the schema that it names. A description beside the reference wins. */
-export function resolved(schema: Schema, schemas: Schemas): Schema {
+function resolved(schema: Schema, schemas: Schemas): Schema {
   const { $ref: _, allOf = [], ...own } = schema
   const name = nameOf(schema)
   const parts = [...(name === undefined ? [] : [schemas[name] ?? {}]), ...allOf]

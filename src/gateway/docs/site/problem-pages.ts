@@ -21,7 +21,7 @@ export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(PROBLEMS, text)
 }
 
-export function problemLink(code: string): Html {
+function problemLink(code: string): Html {
   return html`<a href="/problems/${code}"><code>${code}</code></a>`
 }
 

@@ -1,5 +1,5 @@
 import { ERROR_CODES } from '../../../errors.ts'
-import type { SearchEntry } from '../../../types/search-entry.ts'
+import type { SearchEntry } from './search-entry.ts'
 import type { Route } from '../../api/endpoint.ts'
 import { PROBLEMS } from '../../problem.ts'
 import { CLIENT_MESSAGES, SERVER_MESSAGES } from '../asyncapi.ts'
