@@ -47,7 +47,11 @@ export async function bundleConsole(folder) {
       gzipSync(contents),
     ]),
   )
-  const total = [...files.values()].reduce((sum, { length }) => sum + length, 0)
+  // The console never loads the files that only the documentation uses.
+  const total = [parts, page]
+    .flatMap(({ metafile }) => Object.entries(metafile.outputs))
+    .filter(([, { entryPoint = '' }]) => !entryPoint.startsWith('console/docs/'))
+    .reduce((sum, [path]) => sum + files.get(basename(path)).length, 0)
   if (total > GZIP_BYTES_MAX)
     throw new Error(`The console has ${total} bytes gzipped, and the limit is ${GZIP_BYTES_MAX}.`)
   const filled = (path, script) =>
