@@ -4,7 +4,7 @@ export interface Amount {
 }
 
 /** The most that a live tail reads in a second. */
-export const PER_SECOND: Amount = { records: 5_000, bytes: 4_000_000 }
+const PER_SECOND: Amount = { records: 5_000, bytes: 4_000_000 }
 /** A tail may fall this far behind before it skips, and may catch up this much at once. */
 export const TWO_SECONDS: Amount = { records: 2 * PER_SECOND.records, bytes: 2 * PER_SECOND.bytes }
 /** The credit of a new subscription. It bounds how much can be on its way to the worker. */
