@@ -59,7 +59,7 @@ export function gatewayPorts(options: {
       },
       controller: () => options.services()?.status.controller(),
       featureLevel: () => options.services()?.status.featureLevel(),
-      brokers: () => options.services()?.status.brokers() ?? [],
+      brokers: () => options.services()?.status.members() ?? [],
       describe: async () => services().status.describe(),
       watch: (request) => services().events.watch(request),
       checkStop: async (broker) => services().stopChecks.check(broker),

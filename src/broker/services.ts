@@ -90,6 +90,6 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     leaderships,
     status,
     events: new ClusterEvents({ ...engine, self: self.broker, group, status, wallMs }),
-    stopChecks: new StopChecks({ ...engine, brokers: () => status.brokers() }),
+    stopChecks: new StopChecks({ ...engine, brokers: () => status.members() }),
   }
 }

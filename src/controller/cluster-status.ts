@@ -1,7 +1,7 @@
 import type { Clock } from '../time/clock.ts'
 import type { BrokerId } from '../types/ids.ts'
-import type { BrokerLag, BrokerStatus } from '../types/status.ts'
-import type { BrokerInfo, Member } from '../types/topic.ts'
+import type { BrokerLag, BrokerStatus, MemberStatus } from '../types/status.ts'
+import type { BrokerInfo } from '../types/topic.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -69,7 +69,7 @@ export class ClusterStatus {
   }
 
   /** The members with their state. Unlike `brokers`, it looks at no partition. */
-  members(): readonly (Member & Pick<BrokerStatus, 'state' | 'disk'>)[] {
+  members(): readonly MemberStatus[] {
     return this.#sources.group.metadata.brokers().map((broker) => ({
       ...broker,
       state: this.#reasonOf(broker) === undefined ? this.#stateOf(broker.id) : 'fenced',

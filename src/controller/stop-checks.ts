@@ -4,7 +4,7 @@ import type { Router } from '../partition/routing/router.ts'
 import type { Clock } from '../time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../types/ids.ts'
 import { majority } from '../types/majority.ts'
-import type { BrokerStatus } from '../types/status.ts'
+import type { MemberStatus } from '../types/status.ts'
 import { IMPACTS, type Impact, type StopCheck } from '../types/stop-check.ts'
 import { isInternalTopic } from '../types/topic.ts'
 import type { Metadata } from './metadata/metadata.ts'
@@ -19,7 +19,7 @@ interface Parts {
   readonly registry: Registry
   readonly metadata: Metadata
   readonly clock: Clock
-  readonly brokers: () => readonly BrokerStatus[]
+  readonly brokers: () => readonly MemberStatus[]
 }
 
 /** Tells whether writes would continue without a broker. It asks all leaders, because only they know who is in sync. */

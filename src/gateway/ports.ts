@@ -9,7 +9,7 @@ import type { Feed } from '../types/events/feed.ts'
 import type { RecentPast } from '../types/events/recent-past.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
-import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
+import type { BrokerStatus, Health, MemberStatus, PaxosState } from '../types/status.ts'
 import type { StopCheck } from '../types/stop-check.ts'
 import type { Topic, TopicQuery, TopicSpec } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
@@ -96,8 +96,9 @@ export interface ClusterView {
   /** The controller, as far as this broker knows. */
   controller(): BrokerId | undefined
   featureLevel(): number | undefined
-  brokers(): readonly BrokerStatus[]
-  /** Like `brokers`, but asks each broker for its exact `leaderCount`. */
+  /** Its cost does not depend on the number of partitions, because even requests without credentials need it. */
+  brokers(): readonly MemberStatus[]
+  /** Like `brokers`, but also counts partitions, and asks each broker for its exact `leaderCount`. */
   describe(): Promise<readonly BrokerStatus[]>
   /** A snapshot and the recent history, then each change. It needs no majority. */
   watch(options: ClusterFeedOptions): Feed<ClusterEvent>

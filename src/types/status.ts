@@ -2,15 +2,19 @@ import type { BrokerId, Replica } from './ids.ts'
 import type { Member } from './topic.ts'
 
 /** A member with its live state, as this broker sees it. */
-export interface BrokerStatus extends Member {
+export interface MemberStatus extends Member {
   /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
+  /** From its heartbeats; undefined for a dead broker. */
+  readonly disk?: 'ok' | 'full' | 'stalled' | undefined
+}
+
+/** Adds the counts, which cost a pass over all partitions. */
+export interface BrokerStatus extends MemberStatus {
   /** Why the broker is fenced. */
   readonly reason?: string | undefined
   readonly leaderCount: number
   readonly replicaCount: number
-  /** From its heartbeats; undefined for a dead broker. */
-  readonly disk?: 'ok' | 'full' | 'stalled' | undefined
   /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */
   readonly lag?: BrokerLag | undefined
 }

@@ -97,3 +97,12 @@ test('a broker that is asked to stop hands over its partitions at once', async (
     'No broker waits to suspect a broker that said goodbye.',
   )
 })
+
+test('the gateway lists the members without looking at any partition', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const topic = await cluster.topic()
+  const broker = cluster.broker(1)
+  const progress = t.mock.method(broker.partition(topic.partitions[0]!.group)!.replica.paxos, 'progress')
+  assert.deepEqual(pluck(broker.composition.ports.cluster.brokers(), 'state'), ['alive'])
+  assert.equal(progress.mock.callCount(), 0)
+})
