@@ -1,5 +1,6 @@
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
+import { Throttle } from '../time/throttle.ts'
 import { Waiters } from '../time/waiters.ts'
 import type {
   BrokerChange,
@@ -21,8 +22,6 @@ import { ChangeRecorder, type RecorderParts } from './change-recorder.ts'
 const FIRST_REPORTS_MS = 500
 /** Between two batches of a feed, so that a burst of changes becomes one batch. */
 const PAUSE_MS = 25
-/** A feed pauses for this multiple of the time that its last batch took, so it uses at most 2% of a processor. */
-const PAUSE_FACTOR = 50
 /** A newer peer may send types that this version does not know. */
 const CHANGE_TYPES: readonly string[] = ['broker', 'leader', 'controller', 'replica', 'topic', 'operation']
 
@@ -37,6 +36,7 @@ export class ClusterEvents {
   readonly #log = new ChangeLog()
   readonly #recorder: ChangeRecorder
   readonly #peers: PeerReports
+  readonly #throttle: Throttle
   readonly #waiters = new Waiters<'own' | 'any' | 'pause'>()
   readonly #latest = new Map<BrokerId, BrokerChange & { readonly timeMs: number }>()
   /** It counts the changes of this broker's own report. */
@@ -44,12 +44,12 @@ export class ClusterEvents {
   /** It counts everything that can change a feed. */
   #version = 0
   #states: PartitionStates | undefined
-  #turn: Promise<void> = Promise.resolve()
   #watcherCount = 0
   #isStopped = false
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#throttle = new Throttle(parts.clock)
     this.#peers = new PeerReports({
       calls: parts.router.calls,
       clock: parts.clock,
@@ -86,9 +86,10 @@ export class ClusterEvents {
       let sequence = cursorBootId === bootId ? Number(cursorSequence) : Number.NaN
       let sent: string | undefined
       const secondHand = new Set<string>()
-      while (!signal.aborted && !this.#isStopped) {
-        await this.#takeTurn()
-        const [beganMs, version] = [clock.nowMs(), this.#version]
+      const isOver = () => signal.aborted || this.#isStopped
+      let version = 0
+      const news = (): ClusterEvent[] => {
+        version = this.#version
         const isReset = !this.#log.isComplete(sequence)
         const state = this.#state(options)
         const text = JSON.stringify(state)
@@ -97,19 +98,17 @@ export class ClusterEvents {
           events.unshift({ type: 'snapshot', timeMs: this.#parts.wallMs(), isReset, ...state })
         sent = text
         sequence = this.#log.sequence
-        const pauseMs = Math.max(PAUSE_MS, (clock.nowMs() - beganMs) * PAUSE_FACTOR)
+        return events
+      }
+      while (!isOver()) {
+        const events = await this.#throttle.run(() => (isOver() ? [] : news()))
         if (events.length > 0) yield { events, cursor: `${bootId}.${sequence}` }
-        await this.#waiters.next('pause', pauseMs, clock, signal)
+        await this.#waiters.next('pause', PAUSE_MS, clock, signal)
         if (version === this.#version) await this.#waiters.next('any', POLL_MS, clock, signal)
       }
     } finally {
       if (--this.#watcherCount === 0) this.#followPeers()
     }
-  }
-
-  /** One feed makes a batch in each iteration of the event loop, so that many feeds cannot hold up an election. */
-  #takeTurn(): Promise<void> {
-    return (this.#turn = this.#turn.then(() => new Promise((resolve) => this.#parts.clock.soon(resolve))))
   }
 
   /**

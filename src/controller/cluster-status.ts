@@ -1,4 +1,5 @@
 import type { Clock } from '../time/clock.ts'
+import { sharedRun } from '../time/shared-run.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { BrokerLag, BrokerStatus, MemberStatus } from '../types/status.ts'
 import type { BrokerInfo } from '../types/topic.ts'
@@ -78,14 +79,14 @@ export class ClusterStatus {
   }
 
   /** Like `brokers`, but asks each broker for its leader count, which local hints cover only in part. */
-  async describe(): Promise<readonly BrokerStatus[]> {
+  readonly describe = sharedRun(async (): Promise<readonly BrokerStatus[]> => {
     return Promise.all(
       this.brokers().map(async (broker) => ({
         ...broker,
         leaderCount: (await this.#ledBy(broker)) ?? broker.leaderCount,
       })),
     )
-  }
+  })
 
   async #ledBy({ id, state }: BrokerStatus): Promise<number | undefined> {
     if (id === this.#sources.self) return this.#sources.registry.leaderCount

@@ -1,7 +1,10 @@
+import { SynodError } from '../errors.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import { json, type Call } from '../partition/routing/call.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Clock } from '../time/clock.ts'
+import { sharedRun } from '../time/shared-run.ts'
+import { Throttle } from '../time/throttle.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../types/ids.ts'
 import { majority } from '../types/majority.ts'
 import type { MemberStatus } from '../types/status.ts'
@@ -11,8 +14,10 @@ import type { Metadata } from './metadata/metadata.ts'
 
 const ASK_TIMEOUT_MS = 1_000
 const EXAMPLES_MAX = 10
+const WAITING_MAX = 100
 
 type LedGroup = readonly [group: GroupId, voters: BrokerId[], inSync: BrokerId[]]
+type Claims = ReadonlyMap<GroupId, readonly LedGroup[]>
 
 interface Parts {
   readonly router: Router
@@ -26,9 +31,15 @@ interface Parts {
 export class StopChecks {
   readonly #parts: Parts
   readonly #call: Call<undefined, LedGroup[]>
+  readonly #throttle: Throttle
+  readonly #claims = sharedRun(() => this.#throttle.run(() => this.#askLeaders()))
 
   constructor(parts: Parts) {
     this.#parts = parts
+    this.#throttle = new Throttle(parts.clock, {
+      max: WAITING_MAX,
+      error: () => new SynodError('overloaded', `${WAITING_MAX} stop checks are already waiting.`),
+    })
     this.#call = parts.router.calls.define({
       name: 'led-groups',
       request: json(),
@@ -38,9 +49,14 @@ export class StopChecks {
     })
   }
 
+  /** Errors: 'overloaded'. */
   async check(broker: BrokerId): Promise<StopCheck> {
-    const { metadata, brokers } = this.#parts
     const claims = await this.#claims()
+    return this.#throttle.run(() => this.#judge(broker, claims))
+  }
+
+  #judge(broker: BrokerId, claims: Claims): StopCheck {
+    const { metadata, brokers } = this.#parts
     // The replicas of an idle partition stay in sync even on a broker that is shutting down, or whose disk hangs.
     const fit = brokers().filter(
       ({ id, state, disk }) => id !== broker && state === 'alive' && disk !== 'stalled',
@@ -82,7 +98,7 @@ export class StopChecks {
   }
 
   /** A deposed leader may not know it yet, so a group can have several claims. An older broker makes none. */
-  async #claims(): Promise<ReadonlyMap<GroupId, readonly LedGroup[]>> {
+  async #askLeaders(): Promise<Claims> {
     const { router, brokers } = this.#parts
     const context = { group: CONTROLLER_GROUP, timeoutMs: ASK_TIMEOUT_MS }
     const asked = brokers().filter(({ state }) => state !== 'dead')

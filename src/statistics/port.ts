@@ -4,8 +4,9 @@ import type { Topic } from '../types/topic.ts'
 
 /** Measurements of the whole cluster. No call fails because a broker is down: the result says what is missing. */
 export interface Statistics {
-  /** Asks each broker once, however many topics the result is applied to. */
-  topics(): Promise<(topic: Topic) => TopicStats>
+  /** In the order of `topics`. It asks each broker once, however many there are. Errors: 'overloaded'. */
+  topics(topics: readonly Topic[]): Promise<readonly TopicStats[]>
+  /** Errors: 'overloaded'. */
   rates(topics: readonly Topic[], query: RatesQuery): Promise<Rates>
   histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
   /** Contains the brokers that responded. */

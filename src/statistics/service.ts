@@ -1,6 +1,9 @@
+import { SynodError } from '../errors.ts'
 import { Partition } from '../partition/log/partition.ts'
 import { intervalAt } from '../partition/log/rate-history.ts'
 import { json } from '../partition/routing/call.ts'
+import { sharedRun } from '../time/shared-run.ts'
+import { Throttle } from '../time/throttle.ts'
 import { askAll } from './ask.ts'
 import { currentRate } from './counts.ts'
 import { HistogramReader } from './histogram.ts'
@@ -9,7 +12,13 @@ import { RateReader } from './rates.ts'
 import type { Sources } from './sources.ts'
 import { Survey, topicStats } from './survey.ts'
 
+const WAITING_MAX = 100
+
 export function statisticsService(sources: Sources): Statistics {
+  const throttle = new Throttle(sources.clock, {
+    max: WAITING_MAX,
+    error: () => new SynodError('overloaded', `${WAITING_MAX} requests for statistics are already waiting.`),
+  })
   const survey = new Survey(sources)
   const rates = new RateReader(sources)
   const histograms = new HistogramReader(sources)
@@ -21,13 +30,16 @@ export function statisticsService(sources: Sources): Statistics {
     run: () => ownStats(sources),
   })
   return {
-    async topics() {
+    async topics(topics) {
       const surveyed = await survey.take()
-      return (topic) => topicStats(surveyed, topic)
+      return throttle.run(() => topics.map((topic) => topicStats(surveyed, topic)))
     },
-    rates: async (topics, query) => rates.read(await survey.take(), topics, query),
+    async rates(topics, query) {
+      const surveyed = await survey.take()
+      return throttle.run(() => rates.read(surveyed, topics, query))
+    },
     histogram: (topic, query) => histograms.read(topic, query),
-    brokers: () => askAll(sources, brokerCall),
+    brokers: sharedRun(() => askAll(sources, brokerCall)),
   }
 }
 

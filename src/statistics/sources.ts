@@ -2,7 +2,7 @@ import type { Stages } from '../observability/stages.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { LogStore } from '../storage/log-store.ts'
-import type { Timers } from '../time/clock.ts'
+import type { Clock } from '../time/clock.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 
 /** The parts of a broker that statistics read. */
@@ -12,7 +12,7 @@ export interface Sources {
   readonly store: Pick<LogStore, 'groupBytes'>
   readonly stages: Pick<Stages, 'recent'>
   readonly disk: { readonly freeBytes: number | undefined; readonly sizeBytes: number | undefined }
-  readonly clock: Timers
+  readonly clock: Clock
   /** The cluster's time, in epoch milliseconds. */
   readonly wallMs: () => number
   /** Includes this broker. */

@@ -20,7 +20,7 @@ function reader(cluster: TestCluster, topic: Topic) {
         series.map(([name, { values }]) => [name, values.filter(Boolean).map((rate) => rate * 5)]),
       )
     },
-    stats: async (at: number) => (await cluster.finish(cluster.services(at).statistics.topics()))(topic),
+    stats: async (at: number) => (await cluster.finish(cluster.services(at).statistics.topics([topic])))[0]!,
     histogram: (at: number, query: Partial<HistogramQuery> = {}) =>
       cluster.finish(cluster.services(at).statistics.histogram(topic, { ...WHOLE, ...query })),
     append: (at: number, length: number, partition = 0) =>
@@ -111,4 +111,21 @@ test('figures add up over partitions and brokers, and exclude trimmed records', 
   await cluster.pass(200)
   assert.equal((await stats(3)).records, 16)
   assert.equal(sum((await histogram(3)).counts), 16)
+})
+
+test('a flood of requests waits in a bounded queue', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const topic = await cluster.topic()
+  const { statistics, stopChecks } = cluster.services(1)
+  const requests = [
+    () => statistics.topics([topic]),
+    () => statistics.rates([topic], { by: 'broker', minutes: 1 }),
+    () => stopChecks.check(cluster.broker(1).id),
+  ]
+  for (const request of requests) {
+    const flood = Array.from({ length: 150 }, (): Promise<unknown> => request())
+    await cluster.refused(Promise.all(flood), 'overloaded')
+    await cluster.finish(Promise.allSettled(flood))
+    await cluster.finish<unknown>(request())
+  }
 })

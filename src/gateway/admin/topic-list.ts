@@ -101,9 +101,9 @@ export function visibleTopics(
 }
 
 export async function sortedTopics({ ports }: RequestContext, topics: readonly Topic[], order: Order) {
-  const statsOf = await ports.statistics.topics()
-  const entries = topics.map((topic) => {
-    const stats = statsOf(topic)
+  const all = await ports.statistics.topics(topics)
+  const entries = topics.map((topic, index) => {
+    const stats = all[index]!
     return { topic, stats, name: topic.name, value: ORDERS[order](stats) }
   })
   return entries.sort(compare)

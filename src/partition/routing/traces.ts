@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { SynodError } from '../../errors.ts'
 import { sleep, type Clock } from '../../time/clock.ts'
+import { Throttle } from '../../time/throttle.ts'
 import { Collector, type TimedReport } from '../../trace/collector.ts'
 import type { Episode } from '../../trace/event.ts'
 import { withOutage } from '../../trace/outage.ts'
@@ -15,6 +16,8 @@ import type { Router } from './router.ts'
 
 /** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
 const POLL_MS = 500
+/** Each watch polls by itself, over the lanes that also carry forwarded writes. */
+export const WATCHES_MAX = 100
 
 interface TracesOptions {
   readonly registry: Registry
@@ -31,9 +34,12 @@ export class Traces {
   readonly #options: TracesOptions
   readonly #report: Call<TraceRequest, TimedReport | null>
   readonly #past: Call<null, RecentPast>
+  readonly #throttle: Throttle
+  #watchCount = 0
 
   constructor(options: TracesOptions) {
     this.#options = options
+    this.#throttle = new Throttle(options.clock)
     const { router, registry, clock, bootId } = options
     this.#report = router.calls.define({
       name: 'trace',
@@ -68,21 +74,35 @@ export class Traces {
 
   /**
    * Yields the kept history, possibly empty, and then the news of each poll. Times are in epoch milliseconds. With
-   * `slot`, it also yields the path of that slot, if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   * `slot`, it also yields the path of that slot, if it was kept. Errors: 'overloaded', and 'topic-not-found' once the
+   * topic is deleted.
    */
   async *watch(group: GroupId, slot?: number): AsyncGenerator<readonly Episode[], never> {
+    if (this.#watchCount === WATCHES_MAX)
+      throw new SynodError('overloaded', `This broker already serves ${WATCHES_MAX} feeds of Paxos events.`, {
+        hint: 'Close one of them, or ask another broker.',
+      })
+    this.#watchCount++
+    try {
+      return yield* this.#follow(group, slot)
+    } finally {
+      this.#watchCount--
+    }
+  }
+
+  async *#follow(group: GroupId, slot: number | undefined): AsyncGenerator<readonly Episode[], never> {
     const { clock, time } = this.#options
     const collector = new Collector(slot)
     const epochMs = time.nowMs() - clock.nowMs()
     // The first exchange carries the history and is slow. The second one measures the clocks more precisely.
-    await this.#poll(group, collector)
+    await this.#throttle.run(() => this.#poll(group, collector))
     for (let round = 0; ; round++) {
       await this.#poll(group, collector)
-      const episodes = [
-        ...(await this.#withOutages(group, collector.takeRare())),
+      const found = await this.#throttle.run(() => [
+        ...collector.takeRare(),
         ...(round % 2 === 0 ? collector.takeSlots() : []),
-      ]
-      yield episodes.map((episode) => ({
+      ])
+      yield (await this.#withOutages(group, found)).map((episode) => ({
         ...episode,
         events: episode.events.map((event) => ({ ...event, atMs: event.atMs + epochMs })),
       }))

@@ -1,0 +1,57 @@
+import { sleep, type Clock } from './clock.ts'
+
+/** The jobs of one throttle get this share of the time. */
+const SHARE = 0.1
+/** After a quiet period, jobs run without a pause until they have taken this long. */
+const BURST_MS = 100
+/** A job that seems to take longer was probably interrupted by a pause of the process. */
+const JOB_MS_MAX = 250
+
+interface Limit {
+  /** Once `max` jobs are waiting, further ones are rejected with `error()`. */
+  readonly max: number
+  error(): Error
+}
+
+/**
+ * Runs work that grows with the cluster and that only observes it. It runs one job per iteration of the event loop, and
+ * pauses in proportion to the time that the jobs take. So any number of observers cannot delay writes or heartbeats.
+ */
+export class Throttle {
+  readonly #clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>
+  readonly #limit: Limit | undefined
+  #last: Promise<unknown> = Promise.resolve()
+  #waitingCount = 0
+  /** When the pauses for all past jobs will have been taken. */
+  #paidAtMs = -Infinity
+
+  constructor(clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>, limit?: Limit) {
+    this.#clock = clock
+    this.#limit = limit
+  }
+
+  /** Only the synchronous part of a job counts. The next job does not wait for a promise that it returns. */
+  async run<Result>(job: () => Result | Promise<Result>): Promise<Result> {
+    if (this.#waitingCount === this.#limit?.max) throw this.#limit.error()
+    this.#waitingCount++
+    const started = this.#last.then(() => this.#pause()).then(() => ({ result: this.#timed(job) }))
+    this.#last = started.catch(() => {})
+    return (await started).result
+  }
+
+  #pause(): Promise<void> {
+    const pauseMs = this.#paidAtMs - BURST_MS / SHARE - this.#clock.nowMs()
+    return pauseMs > 0 ? sleep(this.#clock, pauseMs) : new Promise((resolve) => this.#clock.soon(resolve))
+  }
+
+  #timed<Result>(job: () => Result): Result {
+    this.#waitingCount--
+    const beganMs = this.#clock.nowMs()
+    try {
+      return job()
+    } finally {
+      const tookMs = Math.min(JOB_MS_MAX, this.#clock.nowMs() - beganMs)
+      this.#paidAtMs = Math.max(this.#paidAtMs, beganMs) + tookMs / SHARE
+    }
+  }
+}
