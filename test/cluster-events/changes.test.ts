@@ -3,10 +3,12 @@ import { test, type TestContext } from 'node:test'
 import { ChangeLog } from '../../src/cluster-events/change-log.ts'
 import { PartitionStates } from '../../src/cluster-events/partition-states.ts'
 import type { LedPartition } from '../../src/cluster-events/peer-reports.ts'
-import { pumpFeed } from '../../src/gateway/feeds/feed.ts'
+import { CLUSTER_FEED } from '../../src/gateway/feeds/cluster-feed.ts'
+import { pumpFeed, type FeedSink } from '../../src/gateway/feeds/feed.ts'
 import type { ClusterEvent } from '../../src/types/events/cluster-events.ts'
 import { brokerId, groupId } from '../../src/types/ids.ts'
 import type { Topic } from '../../src/types/topic.ts'
+import { fakeContext, fakePorts } from '../gateway/fakes.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { pluck } from '../support/lists.ts'
@@ -127,26 +129,37 @@ test('a burst of changes to partitions is bounded, and leaves its cause in the l
   assert.equal(log.add(lag(5), false), false, 'A peer cannot bring a dropped change back.')
 })
 
-test('a feed makes no batch while its client has no room, and stops even then', async () => {
-  const stop = new AbortController()
-  const counts = { made: 0, ended: 0, waits: 0 }
-  async function* feed() {
+test('a client without room gets one piece of a long history, and its feed stops even then', async () => {
+  const counts = { made: 0, ended: 0 }
+  const change = { type: 'broker', timeMs: 0, broker: brokerId(1), state: 'dead', cause: 'silent' } as const
+  async function* history() {
     try {
-      for (;;)
-        yield {
-          events: Array.from({ length: 300 }, () => ({ type: 't', time: '' })),
-          cursor: `${++counts.made}`,
-        }
+      for (;;) yield { events: Array.from({ length: 300 }, () => change), cursor: `${++counts.made}` }
     } finally {
       counts.ended++
     }
   }
-  const cursors: (string | undefined)[] = []
-  const room = () => new Promise<void>(() => void counts.waits++)
-  const pumped = pumpFeed(feed(), { room, write: (_, cursor) => void cursors.push(cursor) }, stop.signal)
-  await eventually(() => assert.equal(counts.waits, 1))
+  const context = fakeContext(fakePorts())
+  context.ports.cluster.watch = history
+  const stop = new AbortController()
+  const written: [number, string | undefined][] = []
+  const waits: (() => void)[] = []
+  let hasRoom = false
+  const sink: FeedSink = {
+    room: () => (hasRoom ? undefined : new Promise((resolve) => waits.push(resolve))),
+    write(events, cursor) {
+      written.push([events.length, cursor])
+      hasRoom = false
+    },
+  }
+  const pumped = pumpFeed(CLUSTER_FEED.open(context, {}, stop.signal), sink, stop.signal)
+  await eventually(() => assert.equal(waits.length, 1))
+  assert.deepEqual(written, [[250, undefined]])
+  hasRoom = true
+  waits[0]!()
+  await eventually(() => assert.equal(waits.length, 2))
   stop.abort()
   await pumped
-  assert.deepEqual(counts, { made: 1, ended: 1, waits: 1 })
-  assert.deepEqual(cursors, [undefined, '1'])
+  assert.deepEqual(written.slice(1), [[50, '1']])
+  assert.deepEqual(counts, { made: 1, ended: 1 })
 })

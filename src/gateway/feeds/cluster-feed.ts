@@ -5,6 +5,9 @@ import { operationJson } from '../api/operation-json.ts'
 import { CLUSTER_EVENT_SCHEMAS, type ClusterEventJson } from './cluster-schemas.ts'
 import type { FeedDefinition } from './feed.ts'
 
+/** A long history is converted and written in pieces of this size, so a client that does not read holds only one piece. */
+const PIECE_EVENTS_MAX = 250
+
 export const CLUSTER_FEED: FeedDefinition = {
   rule: 'credentials',
   schemas: CLUSTER_EVENT_SCHEMAS,
@@ -16,7 +19,16 @@ export const CLUSTER_FEED: FeedDefinition = {
       seesTopic: (topic) => permits(meter.principal.grants, 'see-topic', { topic }),
       seesOperations: () => permits(meter.principal.grants, 'observe'),
     })
-    for await (const { events, cursor } of feed) yield { events: events.map(eventJson), cursor }
+    for await (const { events, cursor } of feed) {
+      for (let start = 0; start < events.length; start += PIECE_EVENTS_MAX) {
+        const end = start + PIECE_EVENTS_MAX
+        // Only the last piece has a cursor, so a client that resumes never misses an event.
+        yield {
+          events: events.slice(start, end).map(eventJson),
+          cursor: end < events.length ? undefined : cursor,
+        }
+      }
+    }
   },
 }
 

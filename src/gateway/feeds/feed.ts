@@ -5,8 +5,6 @@ import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { AccessRule } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 
-/** A batch is split after this many events, which keeps a frame far below its size limit. */
-const PIECE_EVENTS_MAX = 250
 /** A rough size of an event, for the scheduler. */
 const EVENT_BYTES = 200
 
@@ -37,20 +35,15 @@ export interface FeedDefinition {
 export interface FeedSink {
   /** Undefined if more can be written now. Otherwise a promise that resolves when it is worth asking again. */
   room(): Promise<void> | undefined
-  /** Only the last piece of a batch has a cursor, so a client that resumes never misses an event. */
   write(events: readonly EventJson[], cursor: string | undefined): void
 }
 
 /** Writes a feed as fast as the client reads, until the feed ends or the signal aborts. Errors: those of the feed. */
 export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: AbortSignal): Promise<void> {
   for await (const { events, cursor } of feed) {
-    let start = 0
-    do {
-      const piece = events.slice(start, (start += PIECE_EVENTS_MAX))
-      await READER_SCHEDULER.enter(piece.length * EVENT_BYTES)
-      if (signal.aborted) return
-      sink.write(piece, start >= events.length ? cursor : undefined)
-    } while (start < events.length)
+    await READER_SCHEDULER.enter(events.length * EVENT_BYTES)
+    if (signal.aborted) return
+    sink.write(events, cursor)
     // The next batch is made after the wait, so it is current and follows the caller's current rights.
     for (let room = sink.room(); room !== undefined; room = sink.room()) {
       if (!signal.aborted) await untilAborted(room, signal)
