@@ -33,6 +33,17 @@ export interface Report {
   readonly led: readonly LedPartition[]
 }
 
+const changeSchema = z.object({
+  key: z.string(),
+  change: z.looseObject({ type: z.string(), timeMs: z.number() }),
+})
+/** It checks what the polling loop relies on, because an error there would end the broker. */
+const reportSchema = z.object({
+  position: positionSchema,
+  changes: z.array(z.custom<KeyedChange>((keyed) => changeSchema.safeParse(keyed).success)),
+  led: z.array(z.custom<LedPartition>(Array.isArray)),
+})
+
 interface Options {
   readonly calls: CallTable
   readonly clock: Clock
@@ -61,7 +72,7 @@ export class PeerReports {
     this.#call = options.calls.define({
       name: 'cluster-changes',
       request: json(positionSchema.optional()),
-      reply: json(),
+      reply: json<Report>(reportSchema),
       effect: () => 'read-only',
       run: (position, { abort }) => options.report(position, abort?.signal),
     })

@@ -5,6 +5,7 @@ import { PartitionStates } from '../../src/cluster-events/partition-states.ts'
 import type { LedPartition } from '../../src/cluster-events/peer-reports.ts'
 import { CLUSTER_FEED } from '../../src/gateway/feeds/cluster-feed.ts'
 import { pumpFeed, type FeedSink } from '../../src/gateway/feeds/feed.ts'
+import { encodeBody, json } from '../../src/partition/routing/call.ts'
 import type { ClusterEvent } from '../../src/types/events/cluster-events.ts'
 import { brokerId, groupId } from '../../src/types/ids.ts'
 import type { Topic } from '../../src/types/topic.ts'
@@ -88,6 +89,30 @@ test('a replica that lags is reported at any broker, and so is an operation', as
   await cluster.until(() =>
     assert.deepEqual(pluck(pluck(feed.of('operation'), 'operation'), 'state'), ['running', 'done']),
   )
+})
+
+test('a peer with a malformed report counts as one that does not report', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic()
+  const leader = cluster.leaderOf(topic)
+  const { calls } = cluster.broker(leader).engine.router
+  const serve = calls.serve.bind(calls)
+  const position = { bootId: 'b', sequence: 1, version: 1 }
+  const reports = [
+    null,
+    {},
+    { position, changes: [null], led: [] },
+    { position, changes: [{ key: 'k', change: { type: 'topic' } }], led: [] },
+    { position, changes: [], led: [7] },
+  ]
+  const odd: typeof serve = async (request, ...more) =>
+    request.kind === 'cluster-changes' && reports.length > 0
+      ? encodeBody(json(), reports.shift())
+      : serve(request, ...more)
+  t.mock.method(calls, 'serve', odd)
+  const feed = watch(t, cluster, cluster.others(leader)[0]!)
+  await cluster.until(() => assert.equal(feed.snapshot().topics?.[0]?.partitions[0]?.inSyncCount, 3))
+  assert.deepEqual([reports, pluck(feed.of('topic'), 'topic')], [[], ['orders']])
 })
 
 test('a snapshot of 20,000 partitions is small, and trusts the higher ballot', () => {
