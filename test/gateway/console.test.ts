@@ -103,3 +103,13 @@ test('with console: off, the broker says how to turn it on', async (t) => {
   for (const path of ['/console/', '/console/topics', '/console/index.html'])
     assert.match((await refused('not-found', 'GET', path)).hint, /--console on/)
 })
+
+test('with console: off, no public page or file names the other members', async (t) => {
+  const ports = withMembers('https://one.example', 'https://two.example')
+  const { call } = await openGateway(t, { console: 'off' }, ports)
+  for (const path of ['/', '/docs/api', '/docs/search.json']) {
+    const { status, headers, text } = await call('GET', path, { headers: { Accept: 'text/html' } })
+    assert.equal(status, 200)
+    assert.doesNotMatch(`${headers.get('content-security-policy')} ${text}`, /two\.example/, path)
+  }
+})

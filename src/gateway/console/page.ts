@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { gunzipSync } from 'node:zlib'
 
 import type { GatewayContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
+import { unzipped } from './files.ts'
 import type { Served } from './served.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -17,7 +17,8 @@ const TYPES: Readonly<Record<string, string>> = {
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
 
 export function servedOf({ ports: { cluster }, options }: GatewayContext): Served {
-  const brokers = cluster.brokers().toSorted((a, b) => a.id - b.id)
+  // Pages need no credentials, and only the console needs the members.
+  const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
   return {
     broker: String(cluster.broker),
     mode: options.console,
@@ -78,7 +79,7 @@ export function sendBuiltFile(
   }
   if (request.headers['if-none-match'] === etag)
     return sendResponse(response, { status: 304, headers, body: '' })
-  const content = isGzipped ? gzipped : gunzipSync(gzipped)
+  const content = isGzipped ? gzipped : unzipped(gzipped)
   const body = isPage ? content.toString().replace('{served}', () => facts) : content
   sendResponse(response, { status: 200, headers, body })
 }

@@ -2,6 +2,6 @@
 export interface Served {
   readonly broker: string
   readonly mode: 'on' | 'read-only' | 'off'
-  /** All members, by ascending id. The page continues with one of them if its own broker fails. */
+  /** All members, by ascending id. The page continues with one of them if its own broker fails. Empty in the mode 'off'. */
   readonly brokers: readonly { readonly id: string; readonly url: string }[]
 }

@@ -1,4 +1,4 @@
-import { gunzipSync, gzipSync } from 'node:zlib'
+import { gzipSync } from 'node:zlib'
 import { etag } from 'hono/etag'
 
 import { ERROR_CODES, SynodError } from '../../../errors.ts'
@@ -6,7 +6,7 @@ import { suggestName } from '../../../types/did-you-mean.ts'
 import type { Endpoint, Route } from '../../api/endpoint.ts'
 import { honoEndpoint } from '../../api/hono-endpoint.ts'
 import { CONSOLE_PATH } from '../../console/endpoints.ts'
-import { builtFile } from '../../console/files.ts'
+import { builtFile, unzipped } from '../../console/files.ts'
 import { pagePolicy, sendBuiltFile, servedOf } from '../../console/page.ts'
 import { hintUrl, type RequestContext } from '../../server/context.ts'
 import { preferredType } from './accept.ts'
@@ -125,7 +125,7 @@ function documentOf(content: Page, sidebar: Sidebar, context: RequestContext): s
     title: html`${content.title}`,
     body: layout(content, sidebar, context.path === '/' ? '/docs' : context.path),
   }
-  return gunzipSync(template)
+  return unzipped(template)
     .toString()
     .replaceAll(/\{(served|title|body)\}/g, (_, name: keyof typeof parts) => parts[name].html)
 }
