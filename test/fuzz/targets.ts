@@ -2,6 +2,7 @@ import { browserCredentialsTarget } from './browser-credentials-target.ts'
 import { accessTarget } from './access-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
+import { observerTarget } from './observer-target.ts'
 import type { FuzzTarget } from './target.ts'
 import { wildMessageTarget } from './wild-message-target.ts'
 import { staleMessageTarget } from './stale-message-target.ts'
@@ -22,6 +23,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   webSocketTarget,
   sessionTarget,
   groupTarget,
+  observerTarget,
   accessTarget,
   browserCredentialsTarget,
 ]
