@@ -1,5 +1,6 @@
 import type { Clock } from '../time/clock.ts'
 import { sharedRun } from '../time/shared-run.ts'
+import { Throttle } from '../time/throttle.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { BrokerLag, BrokerStatus, MemberStatus } from '../types/status.ts'
 import type { BrokerInfo } from '../types/topic.ts'
@@ -36,10 +37,12 @@ interface Sources {
 /** The cluster as this broker sees it: members from the metadata, their state from the failure detector. */
 export class ClusterStatus {
   readonly #sources: Sources
+  readonly #throttle: Throttle
   #lastScan: Scan | undefined
 
   constructor(sources: Sources) {
     this.#sources = sources
+    this.#throttle = new Throttle(sources.clock)
   }
 
   /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
@@ -79,14 +82,16 @@ export class ClusterStatus {
   }
 
   /** Like `brokers`, but asks each broker for its leader count, which local hints cover only in part. */
-  readonly describe = sharedRun(async (): Promise<readonly BrokerStatus[]> => {
+  readonly describe = sharedRun(() => this.#throttle.run(() => this.#describe()))
+
+  #describe(): Promise<readonly BrokerStatus[]> {
     return Promise.all(
       this.brokers().map(async (broker) => ({
         ...broker,
         leaderCount: (await this.#ledBy(broker)) ?? broker.leaderCount,
       })),
     )
-  })
+  }
 
   async #ledBy({ id, state }: BrokerStatus): Promise<number | undefined> {
     if (id === this.#sources.self) return this.#sources.registry.leaderCount

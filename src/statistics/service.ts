@@ -19,6 +19,8 @@ export function statisticsService(sources: Sources): Statistics {
     max: WAITING_MAX,
     error: () => new SynodError('overloaded', `${WAITING_MAX} requests for statistics are already waiting.`),
   })
+  // The list of brokers must not wait behind statistics, or fail with them.
+  const brokersThrottle = new Throttle(sources.clock)
   const survey = new Survey(sources)
   const rates = new RateReader(sources)
   const histograms = new HistogramReader(sources)
@@ -39,7 +41,7 @@ export function statisticsService(sources: Sources): Statistics {
       return throttle.run(() => rates.read(surveyed, topics, query))
     },
     histogram: (topic, query) => histograms.read(topic, query),
-    brokers: sharedRun(() => askAll(sources, brokerCall)),
+    brokers: sharedRun(() => brokersThrottle.run(() => askAll(sources, brokerCall))),
   }
 }
 
