@@ -45,7 +45,11 @@ export function MessageDiagram({ scene, replay, label, hue = hueOf }: MessageDia
         )}
       </div>
       <div class="caption" aria-live={replay.pace || isPointing ? 'off' : 'polite'}>
-        {explained.length > 0 ? <p>{explained.map((item) => item.sentence).join(' ')}</p> : <Legend />}
+        {explained.length > 0 ? (
+          <p>{explained.map((item) => item.sentence).join(' ')}</p>
+        ) : (
+          layout && <Legend layout={layout} />
+        )}
       </div>
       <ItemTable scene={scene} label={label} />
     </div>
@@ -84,13 +88,20 @@ function Scroller({
   )
 }
 
-function Legend() {
+function Legend({ layout: { isVertical, shapes, folds } }: { layout: Layout }) {
   return (
     <ul class="legend small faint">
+      <li>Time runs {isVertical ? 'down' : 'to the right'}. Point at any mark to read it.</li>
       <li>
         <i class="key-message" />
-        message: point at one to read it
+        message
       </li>
+      {shapes.some(({ item }) => item.kind === 'arrow' && item.isLost) && (
+        <li>
+          <i class="key-message key-lost" />
+          lost
+        </li>
+      )}
       <li>
         <i class="key-sync" />
         writing to disk
@@ -99,10 +110,12 @@ function Legend() {
         <i class="key-leader" />
         leader
       </li>
-      <li>
-        <i class="key-fold" />
-        time skipped
-      </li>
+      {folds.length > 0 && (
+        <li>
+          <i class="key-fold" />
+          time skipped
+        </li>
+      )}
     </ul>
   )
 }

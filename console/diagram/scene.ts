@@ -178,7 +178,14 @@ function syncsOf(events: readonly DiagramEvent[]): Sync[] {
     const toMs = end?.atMs ?? events.at(-1)!.atMs
     const sentence = syncSentence(write, end?.kind === 'synced' ? toMs - atMs : undefined, isPromise)
     return [
-      { kind: 'sync', broker, fromMs: atMs, toMs, label: isPromise ? ballot : shortEntries(write), sentence },
+      {
+        kind: 'sync',
+        broker,
+        fromMs: atMs,
+        toMs,
+        label: isPromise ? ballot : shortEntries(write) || 'log',
+        sentence,
+      },
     ]
   })
 }
@@ -239,5 +246,6 @@ export function groupSiblings(arrows: readonly Arrow[]): [Arrow, ...Arrow[]][] {
 
 function isSibling(a: Arrow, b: Arrow): boolean {
   const isTogether = b.fromMs <= a.toMs + (a.toMs - a.fromMs) / 2
-  return a.label === b.label && a.isLost === b.isLost && isTogether
+  const isOpposite = a.from === b.to && a.to === b.from
+  return a.label === b.label && a.isLost === b.isLost && isTogether && !isOpposite
 }

@@ -37,8 +37,11 @@ export function BrokerCards({ lab, hue }: Props) {
         ))}
       </ul>
       <p class="row small faint log-key" hidden={lab.run.history.at(-1)?.requests.length === 0}>
+        <b>
+          {lab.replay.atMs === Infinity ? 'Logs at the end of the diagram:' : 'Logs at the marked moment:'}
+        </b>
         <i class="entry hue-0 chosen" /> known to be chosen <i class="entry hue-0" /> only accepted
-        {hue(1) !== hue(2) && <span>A record has the colour of the leader that first took it.</span>}
+        {hue(1) !== hue(2) && <span>The colour is that of the leader that first took the record.</span>}
       </p>
     </div>
   )

@@ -1,4 +1,5 @@
 import { useMemo, useRef } from 'preact/hooks'
+import { majority } from '../../src/types/majority.ts'
 import { MessageDiagram } from '../diagram/message-diagram.tsx'
 import { ReplayControls, useReplay } from '../diagram/replay.tsx'
 import { hueOf } from '../ui/brokers.tsx'
@@ -9,6 +10,7 @@ import { fragment, go, type ScreenProps } from '../ui/router.ts'
 import { BrokerCards } from './broker-cards.tsx'
 import { formatSituation, withDeed, type Deed, type Situation } from './lab/actions.ts'
 import { sceneOfRun, snapshotAt } from './lab/run.ts'
+import { upCount } from './lab/snapshot.ts'
 import { Network, Producer, Settings } from './lab-controls.tsx'
 import { feedbackOf, runLesson, usualSituation, type Lesson } from './lesson.ts'
 import { LESSONS } from './lessons.ts'
@@ -97,7 +99,9 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
           <Prose text={lesson.setting} />
         </div>
         <div>
-          {lab.isChanged && lesson.script !== '' && <p class="small faint">Before your changes:</p>}
+          {lab.isChanged && !lesson.adjustable?.includes('size') && (
+            <p class="small faint">Before your changes:</p>
+          )}
           <Prose text={lesson.story} />
         </div>
         <Question lesson={lesson} lab={lab} index={index} />
@@ -137,6 +141,8 @@ function Question({ lesson, lab, index }: { lesson: Lesson; lab: Lab; index: num
   const { ask, how, rewindToMs, solution } = lesson.question
   const feedback = lab.replay.atMs >= lab.scene.toMs ? feedbackOf(lesson, lab.run) : undefined
   const next = LESSONS[index + 1]
+  const { size, quorum } = lab.run.situation
+  const isStuck = lab.isChanged && quorum === 'majority' && upCount(lab.now) < majority(size)
   const showSolution = (): void => {
     const added = runLesson(lesson, solution).situation.actions.find(({ atMs }) =>
       usualSituation(lesson).actions.every((action) => action.atMs !== atMs),
@@ -150,11 +156,23 @@ function Question({ lesson, lab, index }: { lesson: Lesson; lab: Lab; index: num
         <Marked text={ask} />
       </h3>
       <div role="status">
-        {feedback === undefined ? <p class="muted">{how}</p> : <Prose text={feedback} />}
+        {feedback === undefined ? (
+          <p class="muted">
+            <Marked text={how} />
+          </p>
+        ) : (
+          <Prose text={feedback} />
+        )}
+        {feedback === undefined && isStuck && (
+          <p class="attention">Too few brokers are running: a majority is {majority(size)}.</p>
+        )}
       </div>
       <div class="row">
         {feedback === undefined && rewindToMs !== undefined && (
-          <Button look="primary" onClick={() => lab.rewind(rewindToMs)}>
+          <Button
+            look={lab.isChanged || lab.replay.atMs === rewindToMs ? '' : 'primary'}
+            onClick={() => lab.rewind(rewindToMs)}
+          >
             Rewind
           </Button>
         )}

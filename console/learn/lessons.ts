@@ -1,25 +1,24 @@
 import { majority } from '../../src/types/majority.ts'
 import { listText } from '../ui/format.ts'
-import { chosenIn, conflictIn, holdersOf, isUp, leadersIn, type Snapshot } from './lab/snapshot.ts'
+import { chosenIn, conflictIn, holdersOf, leadersIn, upCount, type Snapshot } from './lab/snapshot.ts'
 import type { Lesson } from './lesson.ts'
 
-const upCount = (end: Snapshot): number => end.brokers.filter(isUp).length
 const isChosen = (end: Snapshot, value: string): boolean => chosenIn(end).flat().includes(value)
 
 const ELECT: Lesson = {
   title: 'Elect a leader',
   setting:
-    'Three servers, called **brokers**, must keep the same list of records, the **log**, even if one of them crashes. So they let one broker at a time decide the order: the **leader**. Each line in the diagram is a broker. Press Replay to go through it step by step.',
+    'Three servers, called **brokers**, each keep a copy of one **log**: a list of **records**, such as orders. **Paxos** keeps the copies equal, even if a broker crashes. One broker, the **leader**, decides what comes next. Press Replay to watch its election.',
   story:
-    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**. The others answer with a **promise** to ignore all lower ballots, so that no earlier attempt can interfere. With its own promise and that of broker 2, it has a **majority**, more than half of all brokers, and leads without waiting for broker 3. Then it **synchronizes** its **followers**: it makes their logs equal to its own.',
+    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**: “**Promise** to ignore all lower ballots, so that no earlier attempt can interfere.” Its own promise and that of broker 2 are a **majority**, more than half, so it leads. Then it **synchronizes** its **followers**: it makes their logs equal to its own. Why a majority? With fewer, two leaders could write different logs. If all had to answer, one crash would stop everything.',
   size: 3,
   script: '',
   question: {
     ask: 'Can the last broker lead on its own?',
-    how: 'Kill the leader and watch. Then kill the next leader.',
+    how: 'Kill the leader. The others notice the silence, agree in a **pre-vote** that it is gone, and elect a new one. Kill that one too.',
     solution: 'kill1@100,kill2@1400',
-    feedback: (end) =>
-      upCount(end) === 1 && leadersIn(end).length === 0
+    feedback: (_, { history }) =>
+      history.some((each) => upCount(each) === 1 && leadersIn(each).length === 0)
         ? 'No. A broker cannot tell a dead neighbour from a broken cable. If it led alone, the other two might be alive and have a leader of their own, and there would be two different logs. Only one group can be more than half, so demanding a majority rules that out.'
         : undefined,
   },
@@ -30,7 +29,7 @@ const STORE: Lesson = {
   setting:
     'A **producer** is a program that sends records and wants to hear that they are safe. Broker 1 leads, and broker 3 has a slow disk today.',
   story:
-    'The leader gives record **a** the next place in the log, **slot** 1, and sends **accept**. Each broker writes **a** to its disk, and the followers answer **accepted**. As soon as a majority has it on disk, **a** is **chosen**: it will stay in slot 1 forever. Only then does the producer hear “stored”, here after 14 ms. The leader does not wait for the slow disk.',
+    'The leader gives record **a** the next place in the log, **slot** 1, and sends **accept**. Each broker writes **a** to its disk, and the followers answer **accepted**. As soon as a majority has it on disk, **a** is **chosen**: nothing can ever replace it. Only then may anyone read it, and the producer hears “stored”, here after 14 ms. The leader does not wait for all three, so a slow or dead broker holds nobody up.',
   size: 3,
   prelude: 'slow3@-100',
   script: 'propose:a@2',
@@ -51,20 +50,21 @@ const STORE: Lesson = {
 const KILL: Lesson = {
   title: 'Kill the leader',
   setting:
-    'The worst moment for a crash: the message to broker 2 is lost, so only brokers 1 and 3 have **a**. The producer hears “stored”, and the leader dies before the followers know that **a** is chosen.',
+    'The worst moment for a crash: the message to broker 2 is lost, so at first only brokers 1 and 3 have **a**. The producer hears “stored”, and the leader dies before the followers know that **a** is chosen.',
   story:
-    'Brokers send each other heartbeats, which are not drawn. After a second without one, broker 2 checks with a **pre-vote** that broker 3 misses the leader too, and runs for leader with a higher ballot. Broker 2 has never seen **a**. But a promise also reports what is in the sender’s log, and a new leader must take that over, so **a** survives. This is not luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
+    'Brokers keep telling each other that they are alive (not drawn). After a second of silence and a pre-vote, broker 2 runs for leader with a higher ballot. It has never seen **a**. But a promise also reports the sender’s log, and a new leader must take over the most recent one. So **a** is chosen again, in the same slot. This is not luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
   size: 3,
   prelude: 'lose@-1',
   script: 'propose:a@2,kill1@19',
   question: {
     ask: 'Can you make **a** disappear?',
-    how: 'Kill and start any brokers that you like, until there is a new leader.',
-    solution: 'propose:a@2,kill1@19,kill2@1300,start1@1400',
-    feedback: (end) => {
+    how: 'Rewind to the silence, and kill broker 3, the only running broker with **a**. Then start any broker.',
+    rewindToMs: 300,
+    solution: 'propose:a@2,kill1@19,kill3@300,start1@1400',
+    feedback: (end, { situation }) => {
       const [leader] = leadersIn(end)
-      const isNew = leader !== undefined && leader.promised !== '1.1.1' && leader.promised !== '1.2.2'
-      return isNew && end.requests[0]?.answer === 'stored' && leader.log[0]?.value === 'a'
+      const hasTried = situation.actions.filter(({ kind }) => kind === 'kill').length > 1
+      return hasTried && end.requests[0]?.answer === 'stored' && leader?.log[0]?.value === 'a'
         ? `You can’t. Broker ${leader.id} leads now, and **a** is still in slot 1. Every leader needs promises from two brokers, at most one broker lacks **a**, and so every leader hears of it.`
         : undefined
     },
@@ -74,7 +74,7 @@ const KILL: Lesson = {
 const DUEL: Lesson = {
   title: 'Two candidates at once',
   setting:
-    'The leader has died. Random delays usually let one broker go first, but this time both survivors become **candidates** at the same moment. A ballot ends with a round and a broker: 1.2.3 is round 2, started by broker 3. The first number changes only when brokers are added or removed.',
+    'The leader has died. Random delays usually let one broker go first, but this time both survivors run for leader at the same moment, as **candidates**. Ballots compare like version numbers: 1.2.3 is round 2, started by broker 3. The first number changes only when brokers are added or removed.',
   story:
     'Both pick round 2, so the broker’s number breaks the tie: 1.2.3 is higher than 1.2.2. Broker 3 has already promised its own ballot, and **rejects** the lower one. Broker 2 sees a higher ballot than its own, gives up, and promises. A broker never goes back on a promise, which is why it writes each one to disk before it answers.',
   size: 3,
@@ -87,6 +87,8 @@ const DUEL: Lesson = {
     solution: 'kill1@2,start1@1295',
     feedback: (end) => {
       const [first] = end.brokers
+      if (first?.role === 'leader' && first.promised !== '1.1.1')
+        return `Only by winning a new election, with the higher ballot ${first.promised}. Its old ballot is worthless.`
       return first?.role === 'follower' && first.leader !== undefined && first.promised !== '1.1.1'
         ? `No. Its ballot, 1.1.1, is worthless now that a majority has promised a higher one. It promises ${first.promised} too, and follows broker ${first.leader}. Ballots only go up, so an old leader can never overrule a newer one.`
         : undefined
@@ -97,20 +99,20 @@ const DUEL: Lesson = {
 const ONE_COPY: Lesson = {
   title: 'A record with only one copy',
   setting:
-    'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. One of three brokers has **b**, and the producer has no answer.',
+    'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. At that moment, one of three brokers has **b**, and the producer has no answer.',
   story:
-    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. No client has read it, and the producer never heard “stored”, so it knows that it must send **b** again.',
+    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. Nobody could read it, and the producer never heard “stored”. Without an answer, it cannot know whether **b** survived. So it sends **b** again with the same **idempotency key**, an id that keeps Synod from storing it twice.',
   size: 3,
   prelude: 'propose:a@-1000,lose@-1,lose@-1',
   script: 'propose:b@2,kill1@12,start1@1295',
   question: {
     ask: 'Could **b** have survived?',
-    how: 'Rewind to the silence after the crash, and start broker 1 before the others hold their election.',
+    how: 'Rewind to the silence after the crash. Time stops there. Then start broker 1.',
     rewindToMs: 300,
     solution: 'propose:b@2,kill1@12,start1@300',
     feedback: (end) =>
       isChosen(end, 'b') && end.requests[1]?.answer === 'unknown'
-        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. So a producer sends the record again with the same idempotency key, an id by which Synod recognizes a duplicate.'
+        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. Sending **b** again without the key would now store it twice.'
         : undefined,
   },
 }
@@ -126,7 +128,7 @@ const SPLIT: Lesson = {
   script: 'cut12-345@2,propose:b@6,propose:c@1200',
   question: {
     ask: 'Slot 2 holds **b** on one side and **c** on the other. Which one stays?',
-    how: 'Restore all links.',
+    how: 'Press “Restore all links”, below the brokers.',
     solution: 'cut12-345@2,propose:b@6,propose:c@1200,restore12345-12345@1695',
     feedback: (end) =>
       isChosen(end, 'c') && end.requests[1]?.answer === 'replaced' && holdersOf(end, 'b').length === 0
@@ -140,7 +142,7 @@ const AWAY: Lesson = {
   setting:
     'Broker 2 has been down for a while. The other two are a majority, and have chosen **a**, **b** and **c** without it.',
   story:
-    'Broker 2 starts and asks for a prepare. Its promise shows the leader an empty log. The leader sends **catch up**, and broker 2 **fetches** what it missed. That needs no vote, because chosen records never change. After a second prepare and promise, it is synchronized and counts towards the majority again.',
+    'Broker 2 starts and asks for a prepare. Its promise shows the leader an empty log. The leader sends **catch up**, and broker 2 **fetches** what it missed. That needs no vote, because chosen records never change. After a second prepare and promise, it is synchronized and accepts new records again.',
   size: 3,
   prelude: 'kill2@-3000,propose:a@-2000,propose:b@-1500,propose:c@-1000',
   script: 'start2@300',
@@ -166,7 +168,7 @@ const HALF: Lesson = {
   setting:
     'The number of brokers that must agree is called the **quorum**. In this lesson, one line of Synod’s code is replaced with a wrong one: the quorum is half of the brokers, two of four. Then the network splits down the middle.',
   story:
-    'Brokers 1 and 2 are a quorum, and choose **b** for slot 2. Brokers 3 and 4 are a quorum too: they elect broker 3, whose promises show no trace of **b**, and choose **c** for slot 2. Both producers hear “stored”, and readers on the two sides see different logs. Two halves need not share a broker, so nothing carries the first decision to the second.',
+    'Brokers 1 and 2 are a quorum, and choose **b** for slot 2. Brokers 3 and 4 are a quorum too: neither has heard of **b**, so they elect broker 3 and choose **c** for slot 2. Both producers hear “stored”, and readers on the two sides see different logs. Two halves need not share a broker, so nothing carries the first decision to the second.',
   size: 4,
   quorum: 'half',
   adjustable: ['quorum'],
@@ -188,10 +190,9 @@ const HALF: Lesson = {
 
 const FREE: Lesson = {
   title: 'Your own cluster',
-  setting:
-    'Pick one to seven brokers, and do your worst. Step back to any moment to act in the middle of a round.',
+  setting: 'Pick one to seven brokers, and do your worst. Step back to act at an earlier moment.',
   story:
-    'Whatever you kill, cut, lose or slow down, two things hold. A slot never gets two chosen records, and a record that was reported as stored is in the log of every later leader. All that you can do is stop the cluster, and it continues as soon as a majority can talk again.',
+    'Whatever you kill, cut, lose or slow down, two things hold, as long as disks keep what is written to them. A slot never gets two chosen records, and a record that was reported as stored is in the log of every later leader. All that you can do is stop the cluster, and it continues as soon as a majority can talk again.',
   size: 5,
   adjustable: ['size'],
   script: '',

@@ -57,6 +57,7 @@ test('lesson 1: two promises make a leader, and the last broker does not lead', 
   solved(1).shows('1 down', '2 leads', '2 down', '3 no majority')
   assert.equal(open(1, 'kill1@100').feedback, undefined)
   assert.match(open(1, 'kill2@100,kill3@160').feedback!, /^No\./)
+  assert.match(open(1, 'kill1@100,kill2@1400,kill3@2600').feedback!, /^No\./)
 })
 
 test('lesson 2: the producer waits for two disks, not for three', () => {
@@ -74,7 +75,9 @@ test('lesson 3: a promise carries the stored record to a leader that never saw i
   assert.deepEqual(phases, ['Accept', 'Silence', 'Pre-vote', 'Promise', 'Synchronize'])
   assert.deepEqual(cards, ['down 1.1.1 A', 'leader 1.2.2 A', 'follower 1.2.2 A'])
   assert.deepEqual(answers, ['a stored'])
-  assert.deepEqual(solved(3).cards, ['follower 1.3.3 A', 'down 1.2.2 A', 'leader 1.3.3 A'])
+  assert.deepEqual(solved(3).cards, ['leader 1.2.1 A', 'follower 1.2.1 A', 'down 1.1.1 a'])
+  assert.match(open(3, 'propose:a@2,kill1@19,kill3@300,start3@1400').feedback!, /^You can’t/)
+  assert.equal(open(3, 'propose:a@2,kill1@19,kill3@300').feedback, undefined)
   assert.match(open(3, 'propose:a@2,kill1@19,kill3@19,start1@3000').feedback!, /^You can’t/)
 })
 
@@ -86,6 +89,7 @@ test('lesson 4: the higher ballot wins, and the old leader follows it', () => {
   shows('2>3 prepare', '3>2 prepare', '3>2 rejected', '2>3 promise', '3 leads')
   assert.deepEqual(cards, ['down 1.1.1 A', 'follower 1.2.3 A', 'leader 1.2.3 A'])
   assert.equal(solved(4).cards[0], 'follower 1.2.3 A')
+  assert.match(open(4, 'kill1@2,kill3@1288,start1@2360').feedback!, /^Only by winning/)
 })
 
 test('lesson 5: a record with one copy is erased or chosen, and its producer hears neither', () => {

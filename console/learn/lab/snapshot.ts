@@ -54,6 +54,10 @@ export function isUp({ role }: BrokerState): boolean {
   return role !== 'down' && role !== 'halted'
 }
 
+export function upCount({ brokers }: Snapshot): number {
+  return brokers.filter(isUp).length
+}
+
 export function leadersIn({ brokers }: Snapshot): BrokerState[] {
   return brokers.filter(({ role }) => role === 'leader')
 }
