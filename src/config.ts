@@ -19,11 +19,12 @@ interface DerivedSettings {
   /** As read at the start; a running broker follows `clusterSecretFile`. If empty, peers are not authenticated. */
   readonly clusterSecrets: readonly Buffer[]
   readonly memory: MemoryShares
-  /** Not settings: tests use them to imitate another version, and to trim logs and reload files early. */
+  /** Not settings: tests use them to imitate another version, and to trim logs, reload files and stop sampling early. */
   readonly overrides?: {
     readonly levels?: LevelRange
     readonly checkpointEntries?: number
     readonly reloadMs?: number
+    readonly groupIdleMs?: number
   }
 }
 

@@ -20,7 +20,7 @@ import { groupLister } from './group-list.ts'
 import { Members } from './members/members.ts'
 import { ShardRouter } from './shard-router.ts'
 
-interface Parts extends Pick<CoordinatorHost, 'clock' | 'wallMs' | 'newId' | 'logger' | 'log'> {
+interface Parts extends Pick<CoordinatorHost, 'clock' | 'wallMs' | 'newId' | 'logger' | 'log' | 'idleMs'> {
   readonly registry: Registry
   readonly router: Router
   readonly heartbeats: Heartbeats

@@ -4,7 +4,7 @@ import { partitionView } from '../machine/queries.ts'
 import type { Group } from '../machine/state.ts'
 import type { Leadership } from './leadership.ts'
 
-const { intervalMs, groupsPerShard } = LAG_HISTORY
+const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
 /** Rates are averages over this many intervals. */
 const RATE_INTERVALS = 6
 
@@ -68,7 +68,6 @@ export class LagSamples {
 
   async #sampleAll(): Promise<void> {
     const { host, clock } = this.#leadership
-    const { windowMs } = LAG_HISTORY
     const topicIds = new Set(Array.from(this.#histories.keys(), ({ topicId }) => topicId))
     await Promise.all(Array.from(topicIds, (id) => host.ends.of(id).refreshIfStale()))
     for (const [group, history] of this.#histories) {
@@ -79,7 +78,7 @@ export class LagSamples {
         if (sample.lag !== samples.at(-1)?.lag) history.activeAtMs = clock.nowMs()
         if (samples.push(sample) > windowMs / intervalMs + 1) samples.shift()
       }
-      if (clock.nowMs() - history.activeAtMs >= windowMs) this.#histories.delete(group)
+      if (clock.nowMs() - history.activeAtMs >= (host.idleMs ?? windowMs)) this.#histories.delete(group)
     }
     if (this.#histories.size === 0) this.#ticker.intervalMs = Infinity
   }

@@ -32,6 +32,8 @@ export interface CoordinatorHost {
   readonly topics: ConsumedTopics
   readonly ends: LogEnds
   readonly reader: RecordReader
+  /** Tests let groups become idle after this time, instead of 15 minutes. */
+  readonly idleMs: number | undefined
 }
 
 /** A `GroupRef` as it travels between brokers. */

@@ -35,11 +35,8 @@ test('a waiting fetch gets a retry when it is due, and records after a pause end
 })
 
 test('logs at other brokers are watched only while a fetch waits, and an idle group costs nothing', async (t) => {
-  // Simulating 15 minutes would take several seconds.
-  const usual = { ...LAG_HISTORY }
-  Object.assign(LAG_HISTORY, { windowMs: 15_000 })
-  t.after(() => Object.assign(LAG_HISTORY, usual))
-  const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
+  const overrides = { groupIdleMs: 10_000 }
+  const scene = await groupScene(t, { partitions: 3, replicationFactor: 1, config: { overrides } })
   const { cluster } = scene
   const requests = watchRequests(cluster)
   for (const partition of [0, 1, 2]) {
@@ -54,7 +51,7 @@ test('logs at other brokers are watched only while a fetch waits, and an idle gr
   await cluster.pass(2_000)
   assert.equal(requests.pending, 0)
   // The lag of a group is sampled until it counts as idle.
-  await cluster.pass(LAG_HISTORY.windowMs + 2 * LAG_HISTORY.intervalMs)
+  await cluster.pass(overrides.groupIdleMs + 2 * LAG_HISTORY.intervalMs)
   const { time } = scene.groups(scene.coordinator()).coordinators.of(scene.shard().replica.group).leadership
   const clockReadings = t.mock.method(time, 'ranMs')
   requests.kinds.length = 0
