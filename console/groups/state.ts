@@ -92,7 +92,7 @@ const RULES: readonly Rule[] = [
     name: 'Catching up',
     tone: '',
     applies: (group) => gainOf(group) > 0,
-    text: (group) => `${behind(group)} At this pace, it is up to date in about ${catchUpText(group)}.`,
+    text: (group) => `${behind(group)} At this pace, it will be up to date in about ${catchUpText(group)}.`,
   },
   {
     name: 'Keeping pace',
