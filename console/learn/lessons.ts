@@ -29,7 +29,7 @@ const STORE: Lesson = {
   setting:
     'A **producer** is a program that sends records and wants to hear that they are safe. Broker 1 leads, and broker 3 has a slow disk today.',
   story:
-    'The leader gives record **a** the next place in the log, **slot** 1, and sends **accept**. Each broker writes **a** to its disk, and the followers answer **accepted**. As soon as a majority has it on disk, **a** is **chosen**: nothing can ever replace it. Only then may anyone read it, and the producer hears “stored”, here after 14 ms. The leader does not wait for all three, so a slow or dead broker holds nobody up.',
+    'The leader gives record **a** the next place in the log, **slot** 1, and sends **accept**. Each broker writes **a** to its disk, and the followers answer **accepted**. As soon as a majority has it on disk, **a** is **chosen**: nothing can ever replace it. Only then may anyone read it, and the producer hears “stored”, here after 14 ms. The leader does not wait for all three, so one slow or dead follower does not hold it up.',
   size: 3,
   prelude: 'slow3@-100',
   script: 'propose:a@2',
@@ -101,7 +101,7 @@ const ONE_COPY: Lesson = {
   setting:
     'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. At that moment, one of three brokers has **b**, and the producer has no answer.',
   story:
-    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. Nobody could read it, and the producer never heard “stored”. Without an answer, it cannot know whether **b** survived. So it sends **b** again with the same **idempotency key**, an id that keeps Synod from storing it twice.',
+    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. No reader could see it, and the producer never heard “stored”. Without an answer, it cannot know whether **b** survived. So it sends **b** again with the same **idempotency key**, an id that keeps Synod from storing it twice.',
   size: 3,
   prelude: 'propose:a@-1000,lose@-1,lose@-1',
   script: 'propose:b@2,kill1@12,start1@1295',
