@@ -22,7 +22,7 @@ export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: nu
   const starts: Start[] = []
   const happenings = events.filter(({ kind }) => kind !== 'note')
   for (const [index, event] of happenings.entries()) {
-    const begun = phaseBegunBy(event, leads)
+    const begun = phaseBegunBy(event, events, leads)
     if (begun === undefined || event.atMs >= toMs) continue
     const [title, detail] = begun
     // A leader that is cut off does not stop, so only the pause before the pre-vote shows the silence.
@@ -48,7 +48,11 @@ export function phasesOf(events: readonly DiagramEvent[], leads: Leads, toMs: nu
 }
 
 /** The title and the detail. Without a detail, the phase shows its duration. */
-function phaseBegunBy(event: DiagramEvent, leads: Leads): [Title, string] | undefined {
+function phaseBegunBy(
+  event: DiagramEvent,
+  events: readonly DiagramEvent[],
+  leads: Leads,
+): [Title, string] | undefined {
   const { atMs } = event
   const isLeading = leads.some(
     (lead) => lead.broker === event.broker && lead.fromMs <= atMs && atMs <= lead.toMs,
@@ -64,7 +68,7 @@ function phaseBegunBy(event: DiagramEvent, leads: Leads): [Title, string] | unde
     case 'sent':
     case 'received':
       if (event.message === 'accept')
-        return event.kind === 'sent' || !isTraced(leads, event.peer) ? acceptOf(event) : undefined
+        return event.kind === 'sent' || !isTraced(events, event.peer) ? acceptOf(event) : undefined
       if (event.kind === 'received') return undefined
       if (event.message === 'preVote') return ['Pre-vote', 'not binding']
       if (event.message === 'prepare' && isLeading) return ['Synchronize', 'equal logs']
@@ -79,6 +83,6 @@ function acceptOf(slots: Parameters<typeof shortEntries>[0]): [Title, string] {
 }
 
 /** The events of a leader from before the trace may be gone, because they were in its memory. */
-function isTraced(leads: Leads, broker: number): boolean {
-  return !leads.some((lead) => lead.broker === broker && lead.fromMs === -Infinity)
+function isTraced(events: readonly DiagramEvent[], broker: number): boolean {
+  return events.some((event) => event.kind === 'sent' && event.broker === broker)
 }

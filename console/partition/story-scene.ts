@@ -20,11 +20,11 @@ export function storyScene(story: Story, voters: readonly string[], down: readon
     )
   const scene = sceneOf(brokers, [...outages, ...events], fromMs)
   if (story.type === 'slot') return slotScene(scene, story, voters.length)
-  if (story.type === 'catch-up') return { ...scene, phases: catchUpPhases(scene) }
-  // The title of each accept phase names its slot already.
+  // The writes and the titles name the slots already.
   const items = scene.items.map((item) =>
-    item.kind === 'arrow' && item.message === 'accept' ? { ...item, label: 'accept' } : item,
+    item.kind === 'arrow' ? { ...item, label: item.label.replace(/:? slots? .*/, '') } : item,
   )
+  if (story.type === 'catch-up') return { ...scene, items, phases: catchUpPhases(scene) }
   return { ...scene, items, originMs: events.find(({ kind }) => kind === 'down')?.atMs }
 }
 

@@ -37,9 +37,7 @@ export class Archive {
   }
 
   changedSince(version: number): readonly Chapter[] {
-    return this.#chapters
-      .filter((chapter) => chapter.version > version)
-      .map((chapter) => ({ ...chapter }))
+    return this.#chapters.filter((chapter) => chapter.version > version).map((chapter) => ({ ...chapter }))
   }
 
   addRare(numbers: readonly number[], atMs: number): void {

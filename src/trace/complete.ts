@@ -29,11 +29,13 @@ function wholeMessages(events: readonly TraceEvent[]): Set<MessageTrace> {
         .add(sent ?? otherEnd(received, firstArrivalMs(received, events) - Math.max(flightMs, FLIGHT_MS_MIN)))
         .add(received)
     } else if (sent !== undefined && !traced.has(sent.peer)) {
-      const next = events.find(
-        (one) => one.kind === 'received' && one.peer === sent.peer && one.atMs > sent.atMs,
-      )
-      if (next !== undefined)
-        ends.add(sent).add(otherEnd(sent, sent.atMs + Math.min(flightMs, (next.atMs - sent.atMs) / 2)))
+      const nextMs = events
+        .filter(isMessage)
+        .filter((end) => end.kind === 'received' && end.peer === sent.peer)
+        .map((end) => firstArrivalMs(end, events))
+        .find((atMs) => atMs > sent.atMs)
+      if (nextMs !== undefined)
+        ends.add(sent).add(otherEnd(sent, sent.atMs + Math.min(flightMs, (nextMs - sent.atMs) / 2)))
     }
   }
   return ends

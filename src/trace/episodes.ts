@@ -4,8 +4,8 @@ import { receiverOf, slotPath } from './slot-path.ts'
 
 /** A voter that responds to a new leader within this time takes part in its election. A later one catches up. */
 const SETTLE_MS = 1_000
-/** The live path is the most complete one among this many of the latest slots. */
-const CANDIDATES_MAX = 16
+/** The live path is the most complete one among this many of the latest writes of each replica. */
+const CANDIDATES_MAX = 10
 
 /**
  * Divides the archived events of all replicas into elections and catch-ups. `all` also has the routine events
@@ -41,12 +41,13 @@ export function slotEpisode(events: readonly TraceEvent[], slot: number): Episod
 
 /** The most complete path among the latest slots above `after`, and of those the newest. */
 export function latestSlotEpisode(events: readonly TraceEvent[], after: number): Episode | undefined {
-  const slots = new Set(
-    events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event.lastSlot : [])),
+  const writes = events.flatMap((event) => (event.kind === 'syncing' && event.lastSlot > after ? event : []))
+  // A leader has more events per slot than a follower, so its sample of a busy second ends at an earlier slot.
+  const latest = [...new Set(writes.map(({ broker }) => broker))].flatMap((writer) =>
+    writes.filter(({ broker }) => broker === writer).slice(-CANDIDATES_MAX),
   )
-  const paths = [...slots]
+  const paths = [...new Set(latest.map(({ lastSlot }) => lastSlot))]
     .sort((a, b) => b - a)
-    .slice(0, CANDIDATES_MAX)
     .flatMap((slot) => slotEpisode(events, slot) ?? [])
   const sizeOf = (path: Episode) =>
     path.events.filter((event) => isMessage(event) && event.message === 'accepted').length

@@ -187,3 +187,20 @@ test('a broker serves a limited number of watches, and one that ends makes room'
   await watches[0]!.return(undefined as never)
   await cluster.finish(watch().next())
 })
+
+test('Keeps only a sample of a busy partition, and each sampled path is whole', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic()
+  const { group } = topic.partitions[0]!
+  await cluster.pass(4_000)
+  await append(cluster, topic, 60)
+  assert.ok((await history(cluster, 1, topic, 59)).every(({ slot }) => slot !== 59))
+  const watch = cluster.services(1).traces.watch(group)
+  await cluster.finish(watch.next())
+  await append(cluster, topic, 60)
+  await cluster.finish(watch.next())
+  const { slot, events } = last((await cluster.finish(watch.next())).value, 'slot')
+  assert.ok(slot! > 60 && slot! < 120, `Slot ${slot}`)
+  assert.equal(arrowsOf(events).filter((arrow) => arrow.endsWith('accepted')).length, 2)
+  assert.ok(events.filter(isMessage).every((end) => end.isInferred !== true))
+})
