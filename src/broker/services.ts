@@ -28,6 +28,7 @@ export type Services = Readonly<ReturnType<typeof buildServices>>
 export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Monitors) {
   const { self, config, metadata, heartbeats, store, router } = engine
   const wallMs = () => engine.time.nowMs()
+  const idleMs = config.overrides?.groupIdleMs
   const health = {
     /** A broker counts only if it runs on its registered store. */
     isAlive(broker: BrokerId) {
@@ -74,14 +75,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       hasLostWrites: () => engine.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     }),
-    groups: groupService({
-      ...engine,
-      wallMs,
-      log,
-      directory,
-      controller: calls,
-      idleMs: config.overrides?.groupIdleMs,
-    }),
+    groups: groupService({ ...engine, wallMs, log, directory, controller: calls, idleMs }),
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
