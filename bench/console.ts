@@ -12,7 +12,7 @@ import { withCluster } from './support/run.ts'
  * Measures the console in Chromium against three brokers: the time to the first picture, the bytes transferred, the
  * brokers' CPU for one open page, and long tasks during a flood of records.
  * `npm run bench:console [-- --rate 5000 --seconds 10]`
- * With `--minutes N`, it instead watches the heaps of page and worker, at 500 records per second unless `--rate` is given.
+ * With `--minutes N`, it instead watches the heaps of each screen's page and worker, at 500 records per second unless `--rate` is given.
  */
 const isSoak = process.argv.some((argument) => argument.startsWith('--minutes'))
 const { rate, seconds, minutes } = benchOptions({
@@ -23,23 +23,24 @@ const { rate, seconds, minutes } = benchOptions({
 
 const SCREENS = [
   { name: 'overview', path: '', picture: '.time-chart svg' },
+  { name: 'partition', path: 'topics/flights/0', picture: '.labels text' },
   { name: 'records', path: 'topics/flights', picture: '[role=gridcell]' },
 ] as const
-const [, RECORDS] = SCREENS
+const [, , RECORDS] = SCREENS
 type Screen = (typeof SCREENS)[number]
 
 const LOADS = 5
 const MODEST_RATE = 60
-const SEND_EVERY_MS = 50
+const SEND_EVERY_MS = isSoak ? 500 : 50
 const HEAP_SAMPLES = 15
 const FLIGHTS = flights()
 
 await withCluster(async (cluster) => {
   const { url } = cluster.broker('1')
   await createSampleData(url)
+  if (isSoak) return watchHeaps(url)
   const browser = await launchBrowser()
   try {
-    if (isSoak) return await watchHeaps(browser, url)
     for (const screen of SCREENS) await measureLoad(browser, url, screen)
     await measureCpu(browser, cluster)
     await measureFlood(browser, url)
@@ -164,18 +165,29 @@ async function measureFlood(browser: Browser, url: string): Promise<void> {
   )
 }
 
-async function watchHeaps(browser: Browser, url: string): Promise<void> {
-  const { page } = await open(browser, url, RECORDS)
-  const stepSeconds = (minutes * 60) / HEAP_SAMPLES
-  console.log(`Heaps after garbage collection, at ${rate} records/s:`)
-  for (let sample = 1; sample <= HEAP_SAMPLES; sample++) {
-    await produceFor(url, rate, stepSeconds)
-    const [inPage, inWorker] = [await heapBytes(browser, 'page'), await heapBytes(browser, 'worker')]
-    const { received, skipped } = await countsOf(page)
-    const minute = ((sample * stepSeconds) / 60).toFixed(1).padStart(5)
-    console.log(
-      `${minute} min: page ${kB(inPage)}, worker ${kB(inWorker)}; ${received} received, ${skipped} skipped`,
-    )
+/** Each screen has its own browser, so that its page and its worker are the only ones there. */
+async function watchHeaps(url: string): Promise<void> {
+  const browsers = await Promise.all(SCREENS.map(launchBrowser))
+  try {
+    const opened = await Promise.all(SCREENS.map((screen, index) => open(browsers[index]!, url, screen)))
+    const stepSeconds = (minutes * 60) / HEAP_SAMPLES
+    console.log(`Heaps of page + worker after garbage collection, at ${rate} records/s:`)
+    let produced = 0
+    for (let sample = 1; sample <= HEAP_SAMPLES; sample++) {
+      produced += await produceFor(url, rate, stepSeconds)
+      const heaps: string[] = []
+      for (const [index, browser] of browsers.entries())
+        heaps.push(
+          `${SCREENS[index]?.name} ${kB(await heapBytes(browser, 'page'))} + ${kB(await heapBytes(browser, 'worker'))}`,
+        )
+      const { received, skipped } = await countsOf(opened[SCREENS.indexOf(RECORDS)]!.page)
+      const minute = ((sample * stepSeconds) / 60).toFixed(1).padStart(5)
+      console.log(
+        `${minute} min: ${heaps.join(', ')}; ${produced} produced, ${received} received, ${skipped} skipped`,
+      )
+    }
+  } finally {
+    await Promise.all(browsers.map((browser) => browser.close()))
   }
 }
 

@@ -37,7 +37,7 @@ export async function send(request: Request): Promise<Response> {
     if (broker !== HOME && token.peek() !== undefined) all.set('Authorization', `Bearer ${token.peek()}`)
     const abort = AbortSignal.any([caller, AbortSignal.timeout(TIMEOUT_MS)])
     const init = { method, headers: all, body: content, signal: abort }
-    const response = await fetch(broker.url + path, init).catch(() => caller.throwIfAborted())
+    const response = await fetchWhole(broker.url + path, init).catch(() => caller.throwIfAborted())
     if (response?.ok === true) return response
     const error = response ? await problemOf(response) : noResponse(broker.id, content !== null)
     if (error.problem.status === 401 && !headers.has('Authorization')) rejections.value++
@@ -45,6 +45,13 @@ export async function send(request: Request): Promise<Response> {
     await findBroker()
     if (!mayRepeat || isOffline.peek()) throw error
   }
+}
+
+/** A response that breaks off counts as none, so that the request is repeated like any other. */
+async function fetchWhole(url: string, init: RequestInit): Promise<Response> {
+  const response = await fetch(url, init)
+  const bytes = await response.arrayBuffer()
+  return new Response(bytes.byteLength === 0 ? null : bytes, response)
 }
 
 function noResponse(broker: string, isChange: boolean): SynodProblem {

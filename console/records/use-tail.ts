@@ -46,7 +46,12 @@ export function useTail(query: TailQuery, wantsColumns: boolean): TailControl {
   const view = { first, count, wanted, isHeld, wantsColumns }
   useEffect(() => {
     setState((old) => (old.key === key ? old : { ...INITIAL, key }))
-    stream.current = openStream('tail', { query, view }, (snapshot) => setLatest({ key, snapshot }))
+    let frame = 0
+    // On a slow machine, drawing every snapshot would let them pile up, so each frame draws only the latest.
+    stream.current = openStream('tail', { query, view }, (snapshot) => {
+      cancelAnimationFrame(frame)
+      frame = requestAnimationFrame(() => setLatest({ key, snapshot }))
+    })
     return stream.current.close
   }, [key])
   useEffect(() => stream.current?.send(view), Object.values(view))

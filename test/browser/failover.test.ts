@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { startDev } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
@@ -36,6 +39,20 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
       await page.getByText(/^Broker 1 does not respond. This page continues with broker [23].$/).waitFor()
     },
   )
+
+  await t.test('a response that breaks off does not restart the tail', async (t) => {
+    const broken = createServer((_, response) => {
+      response.writeHead(200, { 'Access-Control-Allow-Origin': '*', 'Content-Length': 100 })
+      response.write('{', () => response.destroy())
+    }).listen(0, '127.0.0.1')
+    t.after(() => broken.close())
+    await once(broken, 'listening')
+    const address = `http://127.0.0.1:${(broken.address() as AddressInfo).port}/`
+    await page.route('**/v1/topics/flights', (route) => route.continue({ url: address }), { times: 1 })
+    await once(broken, 'request')
+    await page.waitForResponse('**/v1/topics/flights')
+    await page.getByText('20,000 records received').waitFor()
+  })
 
   await t.test('screens that were not opened before still work, and tell of the failover', async () => {
     await page.getByRole('link', { name: 'Overview' }).click()
