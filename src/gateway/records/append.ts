@@ -258,11 +258,16 @@ function keyed(request: IncomingMessage, key: string, search: string, body: Buff
     `${(request.url ?? '').split('?', 1)[0]}\n${withoutToolParameters(search)}\n`,
   )
   const { rawHeaders } = request
+  const headers: (readonly [name: string, value: string | undefined])[] = []
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const name = (rawHeaders[index] ?? '').toLowerCase()
-    if (name === 'content-type' || name.startsWith('record-'))
-      hash.update(`${name}:${rawHeaders[index + 1]}\n`)
+    if (name === 'content-type' || name.startsWith('record-')) headers.push([name, rawHeaders[index + 1]])
   }
+  // Browsers and proxies reorder headers of different names, so a retry may arrive in another order.
+  headers.sort(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0))
+  for (const [name, value] of headers)
+    hash.update(`${name}:${value}
+`)
   return { kind: 'key', key, fingerprint: hash.update('\n').update(body).digest() }
 }
 

@@ -102,6 +102,19 @@ test('concurrent requests auto-create a topic once', async (t) => {
   await refused('invalid-parameter', 'POST', '/v1/topics/-bad/records', { body: 'x' })
 })
 
+test('a retry is recognized if a proxy has reordered its headers', async (t) => {
+  const { api } = await openWithTopic(t)
+  const headers = Object.entries({
+    'Record-Header-B': '2',
+    'Content-Type': 'text/plain',
+    'Record-Header-A': '1',
+  })
+  const produce = (pairs: typeof headers) =>
+    api.post(RECORDS).set('Idempotency-Key', 'k').set(Object.fromEntries(pairs)).send('x')
+  await produce(headers).expect(201)
+  await produce(headers.toReversed()).expect(200)
+})
+
 test('an idempotency key replays the first receipt and rejects another request', async (t) => {
   const { call, refused } = await openWithTopic(t, { partitions: 3 })
   const headers = { 'Idempotency-Key': 'k-1' }
