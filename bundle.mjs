@@ -72,7 +72,7 @@ async function renderManual() {
 
 const [{ metafile }, consoleSources] = await Promise.all([
   brokerBuild,
-  bundleConsole(`${OUT}/console`),
+  bundleConsole(`${OUT}/console.json`),
   renderManual(),
 ])
 // The packages list the licences of these files.

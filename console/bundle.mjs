@@ -1,6 +1,6 @@
 // Builds the files that brokers serve below /console/. Each is stored gzipped, and its name contains its hash.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
@@ -19,8 +19,8 @@ const OPTIONS = {
   logLevel: 'warning',
 }
 
-/** Writes the console into `folder`, and returns the paths of its sources. */
-export async function bundleConsole(folder) {
+/** Writes all files into one JSON `file`, by name and as base64. Returns the paths of its sources. */
+export async function bundleConsole(file) {
   // These come first, because the page needs the name of the worker.
   const parts = await build({
     ...OPTIONS,
@@ -63,9 +63,9 @@ export async function bundleConsole(folder) {
   // The broker puts the pages of the documentation into this frame. It serves no name with two dots as a file.
   files.set('docs.template.html', gzipSync(filled('console/docs/template.html', 'docs')))
 
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
-  for (const [name, bytes] of files) writeFileSync(join(folder, `${name}.gz`), bytes)
+  const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, JSON.stringify(Object.fromEntries(encoded)))
   return [parts, page].flatMap(({ metafile }) => Object.keys(metafile.inputs))
 }
 

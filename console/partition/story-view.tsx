@@ -50,7 +50,7 @@ export function useShown(topic: string, partition: number) {
   return { feed, type, slot, ballot, isLive, isHeld, hold, story: isHeld ? held : latest }
 }
 
-export function show(type: StoryType, slot?: number): void {
+function show(type: StoryType, slot?: number): void {
   setView({ view: slot === undefined ? type : undefined, slot, ballot: undefined })
 }
 

@@ -39,7 +39,7 @@ export function Button({ look = '', needs, ...rest }: ButtonProps) {
 }
 
 /** The Clipboard API exists only on HTTPS and on localhost. */
-export async function copyText(text: string): Promise<void> {
+async function copyText(text: string): Promise<void> {
   if (isSecureContext) return navigator.clipboard.writeText(text)
   const fill = (event: ClipboardEvent): void => {
     event.clipboardData?.setData('text/plain', text)

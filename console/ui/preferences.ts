@@ -12,7 +12,7 @@ function preference<Value extends string>(name: string, initial: Value): Signal<
   return value
 }
 
-export const theme = preference<'system' | 'light' | 'dark'>('theme', 'system')
+const theme = preference<'system' | 'light' | 'dark'>('theme', 'system')
 export const timeZone = preference<'local' | 'UTC'>('time-zone', 'local')
 export const singleKeys = preference<'on' | 'off'>('single-keys', 'on')
 export const language = preference<string>('language', 'curl')

@@ -58,7 +58,7 @@ export function Empty({ title, children }: { title: string; children?: Component
 }
 
 /** Says how old the data is, while newer data cannot be loaded. */
-export function Stale({ query: { problem, loadedAtMs } }: { query: Query<unknown> }) {
+function Stale({ query: { problem, loadedAtMs } }: { query: Query<unknown> }) {
   if (problem === undefined || loadedAtMs === undefined) return null
   const seconds = Math.max(1, Math.round((nowMs.value - loadedAtMs) / 1_000))
   return (

@@ -42,7 +42,7 @@ export function slotPath(events: readonly TraceEvent[], slot: number): TraceEven
   return events.filter((event) => kept.has(event) || isEndOfWrite(event))
 }
 
-export function senderOf(end: MessageTrace): number {
+function senderOf(end: MessageTrace): number {
   return end.kind === 'sent' ? end.broker : end.peer
 }
 

@@ -1,7 +1,7 @@
 import { Ring } from './ring.ts'
 
 /** All groups of a broker together keep at most this many routine events per second, unless they are watched. */
-export const ROUTINE_EVENTS_PER_SECOND = 4_096
+const ROUTINE_EVENTS_PER_SECOND = 4_096
 /** Above this many archived events (48 bytes each), a replica keeps only its last election and what came last. */
 export const ARCHIVED_EVENTS_MAX = 65_536
 

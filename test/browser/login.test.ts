@@ -55,10 +55,11 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
     await page.getByRole('navigation').getByRole('link', { name: 'Topics' }).click()
     await page.getByRole('link', { name: 'flights', exact: true }).waitFor()
     assert.doesNotMatch(await page.locator('main').innerText(), /salaries/)
-    for (const name of ['Overview', 'Brokers']) {
-      await page.getByRole('navigation').getByRole('link', { name }).click()
-      await page.getByText('Log in with a key that has the grant observe.').first().waitFor()
-    }
+    await page.getByRole('navigation').getByRole('link', { name: 'Overview' }).click()
+    await page.getByRole('heading', { name: 'What happened' }).waitFor()
+    assert.doesNotMatch(await page.locator('main').innerText(), /salaries/)
+    await page.getByRole('link', { name: /^Partition 0/ }).click()
+    await page.getByText('Log in with a key that has the grant observe.').first().waitFor()
   })
 
   await t.test('revoking the key leads back to the login, and so does logging out', async () => {

@@ -19,7 +19,7 @@ const SCREENS = {
   'topics/flights#at=0:3': 'text=ballot',
   'topics/flights#tab=partitions': '.row-link',
   'topics/flights#tab=groups': '.row-link',
-  'topics/flights#tab=settings': 'form',
+  'topics/flights#tab=settings': '.topic-settings',
   'topics/flights/0': '.labels text',
   groups: '.row-link',
   'groups/flights/delays': '.time-chart',

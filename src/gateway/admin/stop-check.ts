@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { IMPACTS } from '../../types/stop-check.ts'
+import { IMPACTS } from '../../types/status.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems } from '../api/responses.ts'

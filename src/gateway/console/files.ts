@@ -1,9 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
-/** The bundle has the folder next to it. A broker that runs from compiled modules uses the bundle's. */
-const FOLDERS = ['console/', '../../../synod/console/'].map((path) => new URL(path, import.meta.url))
-const SUFFIX = '.gz'
+/** The bundle has this file next to it. A broker that runs from compiled modules uses the bundle's. */
+const PLACES = ['console.json', '../../../synod/console.json'].map((path) => new URL(path, import.meta.url))
 
 let files: ReadonlyMap<string, Buffer> | undefined
 const contents = new WeakMap<Buffer, Buffer>()
@@ -23,9 +22,8 @@ export function unzipped(gzipped: Buffer): Buffer {
 }
 
 function readFiles(): Map<string, Buffer> {
-  const folder = FOLDERS.find((url) => existsSync(new URL(`index.html${SUFFIX}`, url)))
-  if (folder === undefined) return new Map()
-  return new Map(
-    readdirSync(folder).map((name) => [name.slice(0, -SUFFIX.length), readFileSync(new URL(name, folder))]),
-  )
+  const place = PLACES.find((url) => existsSync(url))
+  const encoded =
+    place === undefined ? {} : (JSON.parse(readFileSync(place, 'utf8')) as Record<string, string>)
+  return new Map(Object.entries(encoded).map(([name, text]) => [name, Buffer.from(text, 'base64')]))
 }

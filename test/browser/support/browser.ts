@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
@@ -79,7 +78,7 @@ export async function openPage(
 /** The findings of axe for WCAG 2.2 AA and its best practices, and those of `layoutFindings`. */
 export async function accessibilityFindings(page: Page): Promise<string[]> {
   if (await page.evaluate<boolean>('typeof axe === "undefined"'))
-    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
+    await page.evaluate(readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8'))
   const findings = await page.evaluate<string[]>(`(async () => {
     await Promise.allSettled(document.querySelector('dialog')?.getAnimations().map(({ finished }) => finished) ?? [])
     const { violations } = await axe.run({ preload: false, resultTypes: ['violations'], rules: { 'target-size': { enabled: true } } })

@@ -10,7 +10,7 @@ import { runScript } from '../../clients/runner/run-script.ts'
 import { PAGES_MAY_CALL, withCluster } from '../cluster.ts'
 import { readEventsOverAKill } from '../events-scene.ts'
 import { launchBrowser } from '../../browser/support/browser.ts'
-import { installChromium } from '../prepare.ts'
+import { installChromium, type CheckOutcome } from '../prepare.ts'
 import { tryInConsole } from './console.ts'
 import { lookAtDocs } from './docs.ts'
 import { servePage } from './page-server.ts'
@@ -19,7 +19,6 @@ import { openEvents } from './page-events.ts'
 import { shareAmongPages } from './page-group.ts'
 import { speakFromPage } from './page-calls.ts'
 import { tryReadmePage } from './readme-page.ts'
-import type { CheckOutcome } from '../prepare.ts'
 
 const SCRIPT = fileURLToPath(new URL('./client-script.js', import.meta.url))
 const SILENCE_MS = 180_000
