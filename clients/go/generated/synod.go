@@ -380,6 +380,33 @@ func (e GroupStatusBlockedBy) Valid() bool {
 	}
 }
 
+// Defines values for GroupSummaryBlockedBy.
+const (
+	GroupSummaryBlockedByKey     GroupSummaryBlockedBy = "key"
+	GroupSummaryBlockedByLeased  GroupSummaryBlockedBy = "leased"
+	GroupSummaryBlockedByParked  GroupSummaryBlockedBy = "parked"
+	GroupSummaryBlockedByShard   GroupSummaryBlockedBy = "shard"
+	GroupSummaryBlockedByWaiting GroupSummaryBlockedBy = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the GroupSummaryBlockedBy enum.
+func (e GroupSummaryBlockedBy) Valid() bool {
+	switch e {
+	case GroupSummaryBlockedByKey:
+		return true
+	case GroupSummaryBlockedByLeased:
+		return true
+	case GroupSummaryBlockedByParked:
+		return true
+	case GroupSummaryBlockedByShard:
+		return true
+	case GroupSummaryBlockedByWaiting:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for HealthStatus.
 const (
 	HealthStatusOk          HealthStatus = "ok"
@@ -437,6 +464,39 @@ func (e JwtAlgorithm) Valid() bool {
 	case PS256:
 		return true
 	case RS256:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for LeadershipReason.
+const (
+	Created         LeadershipReason = "created"
+	Failure         LeadershipReason = "failure"
+	Reconfiguration LeadershipReason = "reconfiguration"
+	Restart         LeadershipReason = "restart"
+	Shutdown        LeadershipReason = "shutdown"
+	SteppedDown     LeadershipReason = "stepped-down"
+	Transfer        LeadershipReason = "transfer"
+)
+
+// Valid indicates whether the value is a known member of the LeadershipReason enum.
+func (e LeadershipReason) Valid() bool {
+	switch e {
+	case Created:
+		return true
+	case Failure:
+		return true
+	case Reconfiguration:
+		return true
+	case Restart:
+		return true
+	case Shutdown:
+		return true
+	case SteppedDown:
+		return true
+	case Transfer:
 		return true
 	default:
 		return false
@@ -590,6 +650,33 @@ func (e SettlementRest) Valid() bool {
 	}
 }
 
+// Defines values for StopImpact.
+const (
+	StopImpactNoSpare StopImpact = "no-spare"
+	StopImpactNone    StopImpact = "none"
+	StopImpactSpare   StopImpact = "spare"
+	StopImpactStops   StopImpact = "stops"
+	StopImpactUnknown StopImpact = "unknown"
+)
+
+// Valid indicates whether the value is a known member of the StopImpact enum.
+func (e StopImpact) Valid() bool {
+	switch e {
+	case StopImpactNoSpare:
+		return true
+	case StopImpactNone:
+		return true
+	case StopImpactSpare:
+		return true
+	case StopImpactStops:
+		return true
+	case StopImpactUnknown:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TopicConfigCleanup.
 const (
 	TopicConfigCleanupDelete TopicConfigCleanup = "delete"
@@ -728,6 +815,66 @@ func (e RemoveBrokerParamsForce) Valid() bool {
 	case RemoveBrokerParamsForceFalse:
 		return true
 	case RemoveBrokerParamsForceTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GetRatesParamsBy.
+const (
+	GetRatesParamsByBroker GetRatesParamsBy = "broker"
+	GetRatesParamsByTopic  GetRatesParamsBy = "topic"
+)
+
+// Valid indicates whether the value is a known member of the GetRatesParamsBy enum.
+func (e GetRatesParamsBy) Valid() bool {
+	switch e {
+	case GetRatesParamsByBroker:
+		return true
+	case GetRatesParamsByTopic:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListTopicsParamsSort.
+const (
+	Activity ListTopicsParamsSort = "activity"
+	Name     ListTopicsParamsSort = "name"
+	Records  ListTopicsParamsSort = "records"
+	Size     ListTopicsParamsSort = "size"
+)
+
+// Valid indicates whether the value is a known member of the ListTopicsParamsSort enum.
+func (e ListTopicsParamsSort) Valid() bool {
+	switch e {
+	case Activity:
+		return true
+	case Name:
+		return true
+	case Records:
+		return true
+	case Size:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListTopicsParamsStats.
+const (
+	ListTopicsParamsStatsFalse ListTopicsParamsStats = "false"
+	ListTopicsParamsStatsTrue  ListTopicsParamsStats = "true"
+)
+
+// Valid indicates whether the value is a known member of the ListTopicsParamsStats enum.
+func (e ListTopicsParamsStats) Valid() bool {
+	switch e {
+	case ListTopicsParamsStatsFalse:
+		return true
+	case ListTopicsParamsStatsTrue:
 		return true
 	default:
 		return false
@@ -1178,8 +1325,11 @@ type Broker struct {
 	// Disk Whether the broker’s disk accepts writes. Omitted for a dead broker.
 	Disk *BrokerDisk `json:"disk,omitempty"`
 
-	// DiskFreeBytes Reported only for the responding broker.
+	// DiskFreeBytes Free space on the disk of the data folder.
 	DiskFreeBytes *int64 `json:"diskFreeBytes,omitempty"`
+
+	// DiskSizeBytes The size of that disk.
+	DiskSizeBytes *int64 `json:"diskSizeBytes,omitempty"`
 
 	// FailureDomain A rack or zone. The replicas of a partition are spread across failure domains.
 	FailureDomain string `json:"failureDomain"`
@@ -1199,6 +1349,16 @@ type Broker struct {
 		Slots int64 `json:"slots"`
 	} `json:"lag,omitempty"`
 
+	// Latency The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
+	//
+	// - `queue`: Time that the oldest record of a batch waited to be proposed.
+	// - `journal`: Time to write and sync one journal batch.
+	// - `replication`: Time from proposal to apply at the leader (sampled).
+	// - `apply`: Time to apply one batch of chosen entries to the state machine.
+	// - `append`: Time from an append request to its receipt, including forwarding.
+	// - `fanOut`: Time from reading records for a subscriber to writing them to its socket.
+	Latency *StageLatencies `json:"latency,omitempty"`
+
 	// LeaderCount The number of partitions that the broker leads.
 	LeaderCount int64 `json:"leaderCount"`
 
@@ -1210,6 +1370,9 @@ type Broker struct {
 
 	// Reason Why the broker is fenced.
 	Reason *string `json:"reason,omitempty"`
+
+	// RecordsPerSecond Records stored per second, over the last 5 to 10 seconds.
+	RecordsPerSecond *float64 `json:"recordsPerSecond,omitempty"`
 
 	// ReplicaCount The number of replicas that the broker holds.
 	ReplicaCount int64 `json:"replicaCount"`
@@ -1336,6 +1499,12 @@ type Cluster struct {
 
 	// Controller The leader of the metadata group. Omitted while there is none.
 	Controller *string `json:"controller,omitempty"`
+
+	// Dev Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.
+	Dev *struct {
+		// RestartAfterMs How long a killed broker stays down. Omitted with `--no-restart`.
+		RestartAfterMs *int64 `json:"restartAfterMs,omitempty"`
+	} `json:"dev,omitempty"`
 
 	// FeatureLevel The active feature level. Absent while the broker is starting.
 	FeatureLevel *int64 `json:"featureLevel,omitempty"`
@@ -1477,6 +1646,27 @@ type GroupInfo struct {
 	Topic string `json:"topic"`
 }
 
+// GroupLag defines model for GroupLag.
+type GroupLag struct {
+	// IntervalMs The usual time between two samples.
+	IntervalMs int64 `json:"intervalMs"`
+
+	// Samples Oldest first.
+	Samples []GroupLagSample `json:"samples"`
+}
+
+// GroupLagSample defines model for GroupLagSample.
+type GroupLagSample struct {
+	// At When the sample was taken.
+	At time.Time `json:"at"`
+
+	// Lag Retained records that were neither acknowledged nor parked.
+	Lag int64 `json:"lag"`
+
+	// Members The members of an ordered group.
+	Members int64 `json:"members"`
+}
+
 // GroupList defines model for GroupList.
 type GroupList struct {
 	// Incomplete `true` if groups may be missing from this page, because the brokers that store them are unavailable.
@@ -1550,6 +1740,15 @@ type GroupPosition struct {
 	Partition int64 `json:"partition"`
 }
 
+// GroupRates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
+type GroupRates struct {
+	// Appended Records per second that the topic received.
+	Appended float32 `json:"appended"`
+
+	// Done Records per second that the group acknowledged.
+	Done float32 `json:"done"`
+}
+
 // GroupSeek defines model for GroupSeek.
 type GroupSeek struct {
 	// DryRun Show the result, but change nothing.
@@ -1606,6 +1805,9 @@ type GroupStatus struct {
 	// Coordinator The broker that currently manages the group.
 	Coordinator string `json:"coordinator"`
 
+	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+	Fetches int64 `json:"fetches"`
+
 	// Id Changes if the group is deleted and created again.
 	Id string `json:"id"`
 
@@ -1635,8 +1837,17 @@ type GroupStatus struct {
 	// Paused A paused group delivers no records. Workers can still settle the ones they have.
 	Paused bool `json:"paused"`
 
+	// Rates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
+	Rates *GroupRates `json:"rates,omitempty"`
+
+	// StuckPartitions Ordered partitions that wait for a failing record.
+	StuckPartitions int64 `json:"stuckPartitions"`
+
 	// Topic The name of a topic.
 	Topic string `json:"topic"`
+
+	// UnknownPartitions Partitions that `lag` omits, because none of their replicas responded.
+	UnknownPartitions int64 `json:"unknownPartitions"`
 
 	// UsedAt When the group was last used.
 	UsedAt time.Time `json:"usedAt"`
@@ -1647,6 +1858,12 @@ type GroupStatusBlockedBy string
 
 // GroupSummary defines model for GroupSummary.
 type GroupSummary struct {
+	// BlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
+	BlockedBy *GroupSummaryBlockedBy `json:"blockedBy,omitempty"`
+
+	// Fetches Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+	Fetches int64 `json:"fetches"`
+
 	// Lag Retained records that are neither acknowledged nor parked.
 	Lag int64 `json:"lag"`
 
@@ -1668,12 +1885,24 @@ type GroupSummary struct {
 	// Paused A paused group delivers no records. Workers can still settle the ones they have.
 	Paused bool `json:"paused"`
 
+	// Rates Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
+	Rates *GroupRates `json:"rates,omitempty"`
+
+	// StuckPartitions Ordered partitions that wait for a failing record.
+	StuckPartitions int64 `json:"stuckPartitions"`
+
 	// Topic The name of a topic.
 	Topic string `json:"topic"`
+
+	// UnknownPartitions Partitions that `lag` omits, because none of their replicas responded.
+	UnknownPartitions int64 `json:"unknownPartitions"`
 
 	// UsedAt When the group was last used.
 	UsedAt time.Time `json:"usedAt"`
 }
+
+// GroupSummaryBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
+type GroupSummaryBlockedBy string
 
 // Health defines model for Health.
 type Health struct {
@@ -1687,6 +1916,24 @@ type Health struct {
 
 // HealthStatus defines model for Health.Status.
 type HealthStatus string
+
+// Histogram defines model for Histogram.
+type Histogram struct {
+	// BucketMs The length of a bucket.
+	BucketMs int64 `json:"bucketMs"`
+
+	// Counts One count per bucket, oldest first.
+	Counts []int64 `json:"counts"`
+
+	// From The start of the first bucket.
+	From time.Time `json:"from"`
+
+	// MissingPartitions Partitions that are not counted, because none of their replicas responded.
+	MissingPartitions []int64 `json:"missingPartitions"`
+
+	// To The exclusive end of the last bucket, which may be shorter than the others.
+	To time.Time `json:"to"`
+}
 
 // Issuer defines model for Issuer.
 type Issuer struct {
@@ -1890,11 +2137,47 @@ type KeySpec struct {
 	Name string `json:"name"`
 }
 
+// Latency defines model for Latency.
+type Latency struct {
+	// Count The number of measurements.
+	Count int64 `json:"count"`
+
+	// P50Ms The median, in milliseconds.
+	P50Ms float64 `json:"p50Ms"`
+
+	// P99Ms The 99th percentile, in milliseconds.
+	P99Ms float64 `json:"p99Ms"`
+}
+
 // LeaderMove defines model for LeaderMove.
 type LeaderMove struct {
 	// Broker The new leader. It must hold a replica.
 	Broker string `json:"broker"`
 }
+
+// Leadership defines model for Leadership.
+type Leadership struct {
+	// Ballot The ballot of the new leader.
+	Ballot string `json:"ballot"`
+
+	// Leader The new leader.
+	Leader string `json:"leader"`
+
+	// LeaderlessMs How long there was no leader, if that is known. After a failure, it counts from the last message of the previous leader.
+	LeaderlessMs *int64 `json:"leaderlessMs,omitempty"`
+
+	// Previous The leader before it, if there was one.
+	Previous *string `json:"previous,omitempty"`
+
+	// Reason `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
+	Reason LeadershipReason `json:"reason"`
+
+	// Since When it was elected.
+	Since time.Time `json:"since"`
+}
+
+// LeadershipReason `created`: the first election. `failure`: the previous leader died or was unreachable. `shutdown`: it was stopped in an orderly way. `transfer`: it handed over, on request or for balance. `stepped-down`: it lost its majority, or its disk stalled. `reconfiguration`: the replicas changed. `restart`: the new leader had just started, and found no leader.
+type LeadershipReason string
 
 // LeasedRecord defines model for LeasedRecord.
 type LeasedRecord struct {
@@ -2171,6 +2454,18 @@ type Paxos struct {
 	// Leader Omitted until the replicas elect a leader.
 	Leader *string `json:"leader,omitempty"`
 
+	// Leaderships The last 16 elections that running brokers have seen, newest first.
+	Leaderships []Leadership `json:"leaderships"`
+
+	// LogEnd The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.
+	LogEnd []SlotRun `json:"logEnd"`
+
+	// MaxLagMs A replica that lags by more milliseconds is not in sync.
+	MaxLagMs int64 `json:"maxLagMs"`
+
+	// MaxLagSlots A replica that lags by more slots is not in sync.
+	MaxLagSlots int64 `json:"maxLagSlots"`
+
 	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
@@ -2181,6 +2476,9 @@ type Paxos struct {
 
 	// Topic The name of a topic.
 	Topic string `json:"topic"`
+
+	// Voters A majority of them decides.
+	Voters []string `json:"voters"`
 }
 
 // PaxosRole defines model for Paxos.Role.
@@ -2243,6 +2541,37 @@ type ProtectedResource struct {
 
 	// Resource The URL of this broker.
 	Resource string `json:"resource"`
+}
+
+// RateSeries defines model for RateSeries.
+type RateSeries struct {
+	// Current Records stored per second, over the last 5 to 10 seconds.
+	Current float64 `json:"current"`
+
+	// Name The id of the broker, or the name of the topic.
+	Name string `json:"name"`
+
+	// Values One value per complete step, oldest first.
+	Values []float64 `json:"values"`
+}
+
+// Rates defines model for Rates.
+type Rates struct {
+	// CompleteFrom Values before this time may be too low, because all replicas of a partition have restarted. Usually equal to `from`.
+	CompleteFrom time.Time `json:"completeFrom"`
+
+	// From The start of the first step.
+	From time.Time `json:"from"`
+
+	// MissingPartitions Partitions that are not counted, because none of their replicas responded.
+	MissingPartitions int64        `json:"missingPartitions"`
+	Series            []RateSeries `json:"series"`
+
+	// StepMs The length of a step.
+	StepMs int64 `json:"stepMs"`
+
+	// To The end of the last step, at most one step ago.
+	To time.Time `json:"to"`
 }
 
 // Receipt defines model for Receipt.
@@ -2422,6 +2751,87 @@ type SettlementFailure struct {
 	Record string `json:"record"`
 }
 
+// SlotRun defines model for SlotRun.
+type SlotRun struct {
+	// Ballot The ballot in which they were proposed.
+	Ballot string `json:"ballot"`
+
+	// FirstSlot The first of these slots.
+	FirstSlot int64 `json:"firstSlot"`
+
+	// LastSlot The last of these slots.
+	LastSlot int64 `json:"lastSlot"`
+
+	// Proposer The leader of that ballot.
+	Proposer string `json:"proposer"`
+}
+
+// StageLatencies The latency of each stage over the last 30 to 60 seconds. Stages that did not run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
+//
+// - `queue`: Time that the oldest record of a batch waited to be proposed.
+// - `journal`: Time to write and sync one journal batch.
+// - `replication`: Time from proposal to apply at the leader (sampled).
+// - `apply`: Time to apply one batch of chosen entries to the state machine.
+// - `append`: Time from an append request to its receipt, including forwarding.
+// - `fanOut`: Time from reading records for a subscriber to writing them to its socket.
+type StageLatencies struct {
+	Append      *Latency `json:"append,omitempty"`
+	Apply       *Latency `json:"apply,omitempty"`
+	FanOut      *Latency `json:"fanOut,omitempty"`
+	Journal     *Latency `json:"journal,omitempty"`
+	Queue       *Latency `json:"queue,omitempty"`
+	Replication *Latency `json:"replication,omitempty"`
+}
+
+// StopCheck defines model for StopCheck.
+type StopCheck struct {
+	// Examples Up to ten partitions that make a stop unsafe.
+	Examples []StopExample `json:"examples"`
+
+	// InternalTopics What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	InternalTopics StopImpact `json:"internalTopics"`
+
+	// Metadata What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	Metadata   StopImpact       `json:"metadata"`
+	Partitions StopImpactCounts `json:"partitions"`
+
+	// Safe `true` if no impact is `stops` or `unknown`.
+	Safe bool `json:"safe"`
+}
+
+// StopExample defines model for StopExample.
+type StopExample struct {
+	// Impact What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	Impact StopImpact `json:"impact"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// ReplicaCount The number of its replicas.
+	ReplicaCount int64 `json:"replicaCount"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+}
+
+// StopImpact What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+type StopImpact string
+
+// StopImpactCounts defines model for StopImpactCounts.
+type StopImpactCounts struct {
+	// NoSpare Partitions with the impact `no-spare`.
+	NoSpare int64 `json:"noSpare"`
+
+	// Spare Partitions with the impact `spare`.
+	Spare int64 `json:"spare"`
+
+	// Stops Partitions with the impact `stops`.
+	Stops int64 `json:"stops"`
+
+	// Unknown Partitions with the impact `unknown`.
+	Unknown int64 `json:"unknown"`
+}
+
 // StuckRecord The record at `nextOffset` keeps failing and holds up an ordered partition.
 type StuckRecord struct {
 	// Attempts How often the record was tried.
@@ -2593,6 +3003,9 @@ type TopicList struct {
 
 	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
 	NextPageToken *string `json:"nextPageToken,omitempty"`
+
+	// Totals Only with `stats=true`. Covers the topics of all pages.
+	Totals *TopicTotals `json:"totals,omitempty"`
 }
 
 // TopicPage defines model for TopicPage.
@@ -2617,6 +3030,21 @@ type TopicSpec struct {
 	ReplicationFactor *int64 `json:"replicationFactor,omitempty"`
 }
 
+// TopicStats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
+type TopicStats struct {
+	// Leaders The leader of each partition, or null if none is known.
+	Leaders []*string `json:"leaders"`
+
+	// Records The number of retained records.
+	Records *int64 `json:"records,omitempty"`
+
+	// RecordsPerSecond Records stored per second, over the last 5 to 10 seconds.
+	RecordsPerSecond *float64 `json:"recordsPerSecond,omitempty"`
+
+	// SizeBytes The size of one replica of each partition.
+	SizeBytes *int64 `json:"sizeBytes,omitempty"`
+}
+
 // TopicSummary defines model for TopicSummary.
 type TopicSummary struct {
 	Config TopicConfig `json:"config"`
@@ -2633,6 +3061,30 @@ type TopicSummary struct {
 
 	// ReplicationFactor Replicas per partition.
 	ReplicationFactor int64 `json:"replicationFactor"`
+
+	// Stats Only with `stats=true`. The sums are omitted if no replica of some partition responds.
+	Stats *TopicStats `json:"stats,omitempty"`
+}
+
+// TopicTotals Only with `stats=true`. Covers the topics of all pages.
+type TopicTotals struct {
+	// MissingPartitions Partitions that the sums omit, because none of their replicas responded.
+	MissingPartitions int64 `json:"missingPartitions"`
+
+	// Partitions The number of their partitions.
+	Partitions int64 `json:"partitions"`
+
+	// Records The number of retained records.
+	Records int64 `json:"records"`
+
+	// RecordsPerSecond Records stored per second, over the last 5 to 10 seconds.
+	RecordsPerSecond float64 `json:"recordsPerSecond"`
+
+	// SizeBytes The size of one replica of each partition.
+	SizeBytes int64 `json:"sizeBytes"`
+
+	// Topics The number of topics.
+	Topics int64 `json:"topics"`
 }
 
 // Trim defines model for Trim.
@@ -2686,6 +3138,18 @@ type RemoveBrokerParams struct {
 // RemoveBrokerParamsForce defines parameters for RemoveBroker.
 type RemoveBrokerParamsForce string
 
+// FollowClusterParams defines parameters for FollowCluster.
+type FollowClusterParams struct {
+	// After The last id received, to continue after it.
+	After *string `form:"after,omitempty" json:"after,omitempty"`
+
+	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+	Ticket *string `form:"ticket,omitempty" json:"ticket,omitempty"`
+
+	// LastEventId The last id received. Overrides `after`.
+	LastEventId *string `json:"last-event-id,omitempty"`
+}
+
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
 	// Prefix List only names with this prefix.
@@ -2737,6 +3201,21 @@ type ListOperationsParams struct {
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 }
 
+// GetRatesParams defines parameters for GetRates.
+type GetRatesParams struct {
+	// By `broker`: one series per broker, with the records that it stored as the leader. `topic`: one series per topic in `topics`, or else for the 100 most active topics.
+	By *GetRatesParamsBy `form:"by,omitempty" json:"by,omitempty"`
+
+	// Topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored.
+	Topics *string `form:"topics,omitempty" json:"topics,omitempty"`
+
+	// Minutes How far back the series reach.
+	Minutes *int64 `form:"minutes,omitempty" json:"minutes,omitempty"`
+}
+
+// GetRatesParamsBy defines parameters for GetRates.
+type GetRatesParamsBy string
+
 // ListTopicsParams defines parameters for ListTopics.
 type ListTopicsParams struct {
 	// Prefix List only names with this prefix.
@@ -2747,7 +3226,22 @@ type ListTopicsParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Search List only names that contain this text, in any case.
+	Search *string `form:"search,omitempty" json:"search,omitempty"`
+
+	// Sort `activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values change, so a topic can appear on two pages or on none.
+	Sort *ListTopicsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Stats `true` adds `stats` to each topic, and `totals` to the page.
+	Stats *ListTopicsParamsStats `form:"stats,omitempty" json:"stats,omitempty"`
 }
+
+// ListTopicsParamsSort defines parameters for ListTopics.
+type ListTopicsParamsSort string
+
+// ListTopicsParamsStats defines parameters for ListTopics.
+type ListTopicsParamsStats string
 
 // DeleteTopicParams defines parameters for DeleteTopic.
 type DeleteTopicParams struct {
@@ -2941,6 +3435,21 @@ type SeekGroupParams struct {
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
+// GetHistogramParams defines parameters for GetHistogram.
+type GetHistogramParams struct {
+	// From The start of the range. Default: the time of the first record, rounded down to a round bucket length.
+	From *time.Time `form:"from,omitempty" json:"from,omitempty"`
+
+	// To The exclusive end of the range. Default: just after the last record.
+	To *time.Time `form:"to,omitempty" json:"to,omitempty"`
+
+	// Buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000.
+	Buckets *int64 `form:"buckets,omitempty" json:"buckets,omitempty"`
+
+	// Partition Count only this partition.
+	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
+}
+
 // IngestRecordsParams defines parameters for IngestRecords.
 type IngestRecordsParams struct {
 	// Acks `all` waits for every in-sync replica, in addition to a majority.
@@ -2994,6 +3503,15 @@ type GetOffsetsParamsLinearizable string
 
 // GetOffsetsParamsRedirect defines parameters for GetOffsets.
 type GetOffsetsParamsRedirect string
+
+// FollowPaxosParams defines parameters for FollowPaxos.
+type FollowPaxosParams struct {
+	// Slot Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
+	Slot *int `form:"slot,omitempty" json:"slot,omitempty"`
+
+	// Ticket From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+	Ticket *string `form:"ticket,omitempty" json:"ticket,omitempty"`
+}
 
 // ReadPageParams defines parameters for ReadPage.
 type ReadPageParams struct {
@@ -3535,7 +4053,7 @@ type ClientInterface interface {
 
 	// ListBrokers List the brokers
 	//
-	// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 	ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3568,12 +4086,33 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// KillBroker Kill a broker of a development cluster
+	//
+	// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+	//
+	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
+	KillBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CheckBrokerStop Check whether writes would continue without a broker
+	//
+	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+	//
+	// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
+	CheckBrokerStop(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetCluster Show the cluster and its controller
 	//
 	// Returns the view of the responding broker. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// FollowCluster Follow what happens in the cluster, as server-sent events
+	//
+	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+	//
+	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
+	FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FinishUpgrade Finish an upgrade
 	//
@@ -3720,6 +4259,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetRates Show the records stored per second in the last minutes
+	//
+	// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+	//
+	// Corresponds with GET /v1/rates (the `GetRates` operationId).
+	GetRates(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
 	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -3756,9 +4302,9 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
 	CreateToken(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListTopics List topics, sorted by name
+	// ListTopics List topics
 	//
-	// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+	// Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
 	//
 	// Corresponds with GET /v1/topics (the `ListTopics` operationId).
 	ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -3902,6 +4448,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 	FetchRecords(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetGroupLag Show the lag of a consumer group over the last 15 minutes
+	//
+	// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
+	GetGroupLag(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RemoveGroupMember Remove a member from an ordered group
 	//
 	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -3977,6 +4530,13 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
 	SettleDelivery(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetHistogram Count the records of a topic over time
+	//
+	// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
+	GetHistogram(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// IngestRecordsWithBody Append a stream of records, one per line
 	//
 	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
@@ -4017,6 +4577,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 	GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// FollowPaxos Follow the Paxos messages of a partition, as server-sent events
+	//
+	// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
+	FollowPaxos(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadPage Read a page of records
 	//
@@ -4186,7 +4753,7 @@ func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // ListBrokers List the brokers
 //
-// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4269,6 +4836,40 @@ func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...R
 	return c.Client.Do(req)
 }
 
+// KillBroker Kill a broker of a development cluster
+//
+// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+//
+// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
+func (c *Client) KillBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewKillBrokerRequest(c.Server, broker)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CheckBrokerStop Check whether writes would continue without a broker
+//
+// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+//
+// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
+func (c *Client) CheckBrokerStop(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCheckBrokerStopRequest(c.Server, broker)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetCluster Show the cluster and its controller
 //
 // Returns the view of the responding broker. Needs credentials, but no particular grant.
@@ -4276,6 +4877,23 @@ func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...R
 // Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetClusterRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// FollowCluster Follow what happens in the cluster, as server-sent events
+//
+// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+//
+// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
+func (c *Client) FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewFollowClusterRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -4621,6 +5239,23 @@ func (c *Client) CancelOperation(ctx context.Context, operation string, reqEdito
 	return c.Client.Do(req)
 }
 
+// GetRates Show the records stored per second in the last minutes
+//
+// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+//
+// Corresponds with GET /v1/rates (the `GetRates` operationId).
+func (c *Client) GetRates(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetRatesRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // CreateTicketWithBody Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
 // A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -4697,9 +5332,9 @@ func (c *Client) CreateToken(ctx context.Context, body CreateTokenJSONRequestBod
 	return c.Client.Do(req)
 }
 
-// ListTopics List topics, sorted by name
+// ListTopics List topics
 //
-// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+// Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
 //
 // Corresponds with GET /v1/topics (the `ListTopics` operationId).
 func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -5023,6 +5658,23 @@ func (c *Client) FetchRecords(ctx context.Context, topic string, group string, p
 	return c.Client.Do(req)
 }
 
+// GetGroupLag Show the lag of a consumer group over the last 15 minutes
+//
+// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
+func (c *Client) GetGroupLag(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetGroupLagRequest(c.Server, topic, group)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // RemoveGroupMember Remove a member from an ordered group
 //
 // Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -5188,6 +5840,23 @@ func (c *Client) SettleDelivery(ctx context.Context, topic string, group string,
 	return c.Client.Do(req)
 }
 
+// GetHistogram Count the records of a topic over time
+//
+// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
+func (c *Client) GetHistogram(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetHistogramRequest(c.Server, topic, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // IngestRecordsWithBody Append a stream of records, one per line
 //
 // Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
@@ -5269,6 +5938,23 @@ func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, 
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetPaxosRequest(c.Server, topic, partition)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// FollowPaxos Follow the Paxos messages of a partition, as server-sent events
+//
+// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
+func (c *Client) FollowPaxos(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewFollowPaxosRequest(c.Server, topic, partition, params)
 	if err != nil {
 		return nil, err
 	}
@@ -5784,6 +6470,74 @@ func NewDrainBrokerRequest(server string, broker string) (*http.Request, error) 
 	return req, nil
 }
 
+// NewKillBrokerRequest constructs an http.Request for the KillBroker method
+func NewKillBrokerRequest(server string, broker string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "broker", broker, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/brokers/%s/kill", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewCheckBrokerStopRequest constructs an http.Request for the CheckBrokerStop method
+func NewCheckBrokerStopRequest(server string, broker string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "broker", broker, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/brokers/%s/stop-check", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewGetClusterRequest constructs an http.Request for the GetCluster method
 func NewGetClusterRequest(server string) (*http.Request, error) {
 	var err error
@@ -5806,6 +6560,87 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewFollowClusterRequest constructs an http.Request for the FollowCluster method
+func NewFollowClusterRequest(server string, params *FollowClusterParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/events")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.After != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Ticket != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ticket", *params.Ticket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.LastEventId != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "last-event-id", *params.LastEventId, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("last-event-id", headerParam0)
+		}
+
 	}
 
 	return req, nil
@@ -6515,6 +7350,84 @@ func NewCancelOperationRequest(server string, operation string) (*http.Request, 
 	return req, nil
 }
 
+// NewGetRatesRequest constructs an http.Request for the GetRates method
+func NewGetRatesRequest(server string, params *GetRatesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/rates")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.By != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "by", *params.By, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Topics != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "topics", *params.Topics, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Minutes != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "minutes", *params.Minutes, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewCreateTicketRequest calls the generic CreateTicket builder with application/json body
 func NewCreateTicketRequest(server string, body CreateTicketJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -6650,6 +7563,42 @@ func NewListTopicsRequest(server string, params *ListTopicsParams) (*http.Reques
 		if params.PageToken != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Search != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "search", *params.Search, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Stats != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "stats", *params.Stats, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -7679,6 +8628,47 @@ func NewFetchRecordsRequest(server string, topic string, group string, params *F
 	return req, nil
 }
 
+// NewGetGroupLagRequest constructs an http.Request for the GetGroupLag method
+func NewGetGroupLagRequest(server string, topic string, group string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/lag", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewRemoveGroupMemberRequest constructs an http.Request for the RemoveGroupMember method
 func NewRemoveGroupMemberRequest(server string, topic string, group string, member string) (*http.Request, error) {
 	var err error
@@ -8139,6 +9129,103 @@ func NewSettleDeliveryRequestWithBody(server string, topic string, group string,
 	return req, nil
 }
 
+// NewGetHistogramRequest constructs an http.Request for the GetHistogram method
+func NewGetHistogramRequest(server string, topic string, params *GetHistogramParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/histogram", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.From != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.To != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "to", *params.To, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: "date-time"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Buckets != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "buckets", *params.Buckets, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Partition != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewIngestRecordsRequestWithBody constructs an http.Request for the IngestRecords method, with any body, and a specified content type
 func NewIngestRecordsRequestWithBody(server string, topic string, params *IngestRecordsParams, contentType string, body io.Reader) (*http.Request, error) {
 	var err error
@@ -8462,6 +9549,86 @@ func NewGetPaxosRequest(server string, topic string, partition int32) (*http.Req
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewFollowPaxosRequest constructs an http.Request for the FollowPaxos method
+func NewFollowPaxosRequest(server string, topic string, partition int32, params *FollowPaxosParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "partition", partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: "int32"})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/partitions/%s/paxos/events", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Slot != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "slot", *params.Slot, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Ticket != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ticket", *params.Ticket, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
@@ -9452,7 +10619,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListBrokersWithResponse List the brokers
 	//
-	// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+	// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9495,6 +10662,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error)
 
+	// KillBrokerWithResponse Kill a broker of a development cluster
+	//
+	// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
+	KillBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error)
+
+	// CheckBrokerStopWithResponse Check whether writes would continue without a broker
+	//
+	// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
+	CheckBrokerStopWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error)
+
 	// GetClusterWithResponse Show the cluster and its controller
 	//
 	// Returns the view of the responding broker. Needs credentials, but no particular grant.
@@ -9503,6 +10688,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
+
+	// FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
+	//
+	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
+	FollowClusterWithResponse(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*FollowClusterResponse, error)
 
 	// FinishUpgradeWithResponse Finish an upgrade
 	//
@@ -9675,6 +10869,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
 
+	// GetRatesWithResponse Show the records stored per second in the last minutes
+	//
+	// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/rates (the `GetRates` operationId).
+	GetRatesWithResponse(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*GetRatesResponse, error)
+
 	// CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 	//
 	// A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -9711,9 +10914,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/tokens (the `CreateToken` operationId).
 	CreateTokenWithResponse(ctx context.Context, body CreateTokenJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateTokenResponse, error)
 
-	// ListTopicsWithResponse List topics, sorted by name
+	// ListTopicsWithResponse List topics
 	//
-	// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+	// Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -9873,6 +11076,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/fetch (the `FetchRecords` operationId).
 	FetchRecordsWithResponse(ctx context.Context, topic string, group string, params *FetchRecordsParams, reqEditors ...RequestEditorFn) (*FetchRecordsResponse, error)
 
+	// GetGroupLagWithResponse Show the lag of a consumer group over the last 15 minutes
+	//
+	// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
+	GetGroupLagWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error)
+
 	// RemoveGroupMemberWithResponse Remove a member from an ordered group
 	//
 	// Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -9954,6 +11166,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/settle (the `SettleDelivery` operationId).
 	SettleDeliveryWithResponse(ctx context.Context, topic string, group string, body SettleDeliveryJSONRequestBody, reqEditors ...RequestEditorFn) (*SettleDeliveryResponse, error)
 
+	// GetHistogramWithResponse Count the records of a topic over time
+	//
+	// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
+	GetHistogramWithResponse(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error)
+
 	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
 	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
@@ -9998,6 +11219,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 	GetPaxosWithResponse(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*GetPaxosResponse, error)
+
+	// FollowPaxosWithResponse Follow the Paxos messages of a partition, as server-sent events
+	//
+	// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
+	FollowPaxosWithResponse(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error)
 
 	// ReadPageWithResponse Read a page of records
 	//
@@ -11019,6 +12249,173 @@ func (r DrainBrokerResponse) ContentType() string {
 	return ""
 }
 
+type KillBrokerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r KillBrokerResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r KillBrokerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r KillBrokerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r KillBrokerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r KillBrokerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// CheckBrokerStopResponse200Headers the declared response headers of an HTTP 200 response for CheckBrokerStop
+type CheckBrokerStopResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type CheckBrokerStopResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *StopCheck
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *CheckBrokerStopResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CheckBrokerStopResponse) GetJSON200() *StopCheck {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CheckBrokerStopResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CheckBrokerStopResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CheckBrokerStopResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CheckBrokerStopResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CheckBrokerStopResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetClusterResponse200Headers the declared response headers of an HTTP 200 response for GetCluster
 type GetClusterResponse200Headers struct {
 	RequestId   string
@@ -11097,6 +12494,90 @@ func (r GetClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// FollowClusterResponse200Headers the declared response headers of an HTTP 200 response for FollowCluster
+type FollowClusterResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type FollowClusterResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *FollowClusterResponse200Headers
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r FollowClusterResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r FollowClusterResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r FollowClusterResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r FollowClusterResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r FollowClusterResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -12771,6 +14252,90 @@ func (r CancelOperationResponse) ContentType() string {
 	return ""
 }
 
+// GetRatesResponse200Headers the declared response headers of an HTTP 200 response for GetRates
+type GetRatesResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type GetRatesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Rates
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetRatesResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetRatesResponse) GetJSON200() *Rates {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetRatesResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetRatesResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetRatesResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetRatesResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetRatesResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetRatesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetRatesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetRatesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetRatesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // CreateTicketResponse201Headers the declared response headers of an HTTP 201 response for CreateTicket
 type CreateTicketResponse201Headers struct {
 	RequestId   string
@@ -13570,6 +15135,7 @@ func (r CreateTopicResponse) ContentType() string {
 // ProduceBatchResponse200Headers the declared response headers of an HTTP 200 response for ProduceBatch
 type ProduceBatchResponse200Headers struct {
 	IdempotencyReplayed *string
+	RecordSlot          *string
 	RequestId           string
 	SynodBroker         string
 	SynodLeader         *string
@@ -13577,6 +15143,7 @@ type ProduceBatchResponse200Headers struct {
 
 // ProduceBatchResponse201Headers the declared response headers of an HTTP 201 response for ProduceBatch
 type ProduceBatchResponse201Headers struct {
+	RecordSlot  *string
 	RequestId   string
 	SynodBroker string
 	SynodLeader *string
@@ -14641,6 +16208,118 @@ func (r FetchRecordsResponse) ContentType() string {
 	return ""
 }
 
+// GetGroupLagResponse200Headers the declared response headers of an HTTP 200 response for GetGroupLag
+type GetGroupLagResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type GetGroupLagResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupLag
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetGroupLagResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetGroupLagResponse) GetJSON200() *GroupLag {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetGroupLagResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetGroupLagResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetGroupLagResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetGroupLagResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetGroupLagResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // RemoveGroupMemberResponse204Headers the declared response headers of an HTTP 204 response for RemoveGroupMember
 type RemoveGroupMemberResponse204Headers struct {
 	RequestId   string
@@ -15393,6 +17072,111 @@ func (r SettleDeliveryResponse) ContentType() string {
 	return ""
 }
 
+// GetHistogramResponse200Headers the declared response headers of an HTTP 200 response for GetHistogram
+type GetHistogramResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type GetHistogramResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Histogram
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetHistogramResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetHistogramResponse) GetJSON200() *Histogram {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetHistogramResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetHistogramResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetHistogramResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetHistogramResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetHistogramResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // IngestRecordsResponse200Headers the declared response headers of an HTTP 200 response for IngestRecords
 type IngestRecordsResponse200Headers struct {
 	RequestId   string
@@ -15908,6 +17692,104 @@ func (r GetPaxosResponse) ContentType() string {
 	return ""
 }
 
+// FollowPaxosResponse200Headers the declared response headers of an HTTP 200 response for FollowPaxos
+type FollowPaxosResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type FollowPaxosResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *FollowPaxosResponse200Headers
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r FollowPaxosResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r FollowPaxosResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r FollowPaxosResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r FollowPaxosResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r FollowPaxosResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ReadPageResponse200Headers the declared response headers of an HTTP 200 response for ReadPage
 type ReadPageResponse200Headers struct {
 	CacheControl *string
@@ -16052,11 +17934,13 @@ func (r ReadPageResponse) ContentType() string {
 type ReadRecordResponse200Headers struct {
 	CacheControl        *string
 	ETag                *string
+	RecordBallot        *string
 	RecordHeadersBase64 *string
 	RecordKey           *string
 	RecordKeyBase64     *string
 	RecordOffset        string
 	RecordPartition     string
+	RecordSlot          *string
 	RecordTimestamp     string
 	RequestId           string
 	SynodBroker         string
@@ -16064,8 +17948,10 @@ type ReadRecordResponse200Headers struct {
 
 // ReadRecordResponse204Headers the declared response headers of an HTTP 204 response for ReadRecord
 type ReadRecordResponse204Headers struct {
-	RequestId   string
-	SynodBroker string
+	RecordBallot *string
+	RecordSlot   *string
+	RequestId    string
+	SynodBroker  string
 }
 
 // ReadRecordResponse304Headers the declared response headers of an HTTP 304 response for ReadRecord
@@ -16600,6 +18486,7 @@ func (r ReadTopicResponse) ContentType() string {
 // ProduceRecordResponse200Headers the declared response headers of an HTTP 200 response for ProduceRecord
 type ProduceRecordResponse200Headers struct {
 	IdempotencyReplayed *string
+	RecordSlot          *string
 	RequestId           string
 	SynodBroker         string
 	SynodLeader         *string
@@ -16607,6 +18494,7 @@ type ProduceRecordResponse200Headers struct {
 
 // ProduceRecordResponse201Headers the declared response headers of an HTTP 201 response for ProduceRecord
 type ProduceRecordResponse201Headers struct {
+	RecordSlot  *string
 	RequestId   string
 	SynodBroker string
 	SynodLeader *string
@@ -17067,7 +18955,7 @@ func (c *ClientWithResponses) GetStartedWithResponse(ctx context.Context, reqEdi
 
 // ListBrokersWithResponse List the brokers
 //
-// Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+// Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17140,6 +19028,36 @@ func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broke
 	return ParseDrainBrokerResponse(rsp)
 }
 
+// KillBrokerWithResponse Kill a broker of a development cluster
+//
+// Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/brokers/{broker}/kill (the `KillBroker` operationId).
+func (c *ClientWithResponses) KillBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*KillBrokerResponse, error) {
+	rsp, err := c.KillBroker(ctx, broker, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseKillBrokerResponse(rsp)
+}
+
+// CheckBrokerStopWithResponse Check whether writes would continue without a broker
+//
+// Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/brokers/{broker}/stop-check (the `CheckBrokerStop` operationId).
+func (c *ClientWithResponses) CheckBrokerStopWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*CheckBrokerStopResponse, error) {
+	rsp, err := c.CheckBrokerStop(ctx, broker, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCheckBrokerStopResponse(rsp)
+}
+
 // GetClusterWithResponse Show the cluster and its controller
 //
 // Returns the view of the responding broker. Needs credentials, but no particular grant.
@@ -17153,6 +19071,21 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 		return nil, err
 	}
 	return ParseGetClusterResponse(rsp)
+}
+
+// FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
+//
+// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
+func (c *ClientWithResponses) FollowClusterWithResponse(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*FollowClusterResponse, error) {
+	rsp, err := c.FollowCluster(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseFollowClusterResponse(rsp)
 }
 
 // FinishUpgradeWithResponse Finish an upgrade
@@ -17440,6 +19373,21 @@ func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, o
 	return ParseCancelOperationResponse(rsp)
 }
 
+// GetRatesWithResponse Show the records stored per second in the last minutes
+//
+// Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/rates (the `GetRates` operationId).
+func (c *ClientWithResponses) GetRatesWithResponse(ctx context.Context, params *GetRatesParams, reqEditors ...RequestEditorFn) (*GetRatesResponse, error) {
+	rsp, err := c.GetRates(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetRatesResponse(rsp)
+}
+
 // CreateTicketWithBodyWithResponse Create a ticket for an EventSource or a WebSocket, which cannot send headers
 //
 // A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
@@ -17500,9 +19448,9 @@ func (c *ClientWithResponses) CreateTokenWithResponse(ctx context.Context, body 
 	return ParseCreateTokenResponse(rsp)
 }
 
-// ListTopicsWithResponse List topics, sorted by name
+// ListTopicsWithResponse List topics
 //
-// Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+// Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17770,6 +19718,21 @@ func (c *ClientWithResponses) FetchRecordsWithResponse(ctx context.Context, topi
 	return ParseFetchRecordsResponse(rsp)
 }
 
+// GetGroupLagWithResponse Show the lag of a consumer group over the last 15 minutes
+//
+// The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/lag (the `GetGroupLag` operationId).
+func (c *ClientWithResponses) GetGroupLagWithResponse(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*GetGroupLagResponse, error) {
+	rsp, err := c.GetGroupLag(ctx, topic, group, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetGroupLagResponse(rsp)
+}
+
 // RemoveGroupMemberWithResponse Remove a member from an ordered group
 //
 // Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
@@ -17905,6 +19868,21 @@ func (c *ClientWithResponses) SettleDeliveryWithResponse(ctx context.Context, to
 	return ParseSettleDeliveryResponse(rsp)
 }
 
+// GetHistogramWithResponse Count the records of a topic over time
+//
+// Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/histogram (the `GetHistogram` operationId).
+func (c *ClientWithResponses) GetHistogramWithResponse(ctx context.Context, topic string, params *GetHistogramParams, reqEditors ...RequestEditorFn) (*GetHistogramResponse, error) {
+	rsp, err := c.GetHistogram(ctx, topic, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetHistogramResponse(rsp)
+}
+
 // IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 //
 // Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.
@@ -17978,6 +19956,21 @@ func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic st
 		return nil, err
 	}
 	return ParseGetPaxosResponse(rsp)
+}
+
+// FollowPaxosWithResponse Follow the Paxos messages of a partition, as server-sent events
+//
+// Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos/events (the `FollowPaxos` operationId).
+func (c *ClientWithResponses) FollowPaxosWithResponse(ctx context.Context, topic string, partition int32, params *FollowPaxosParams, reqEditors ...RequestEditorFn) (*FollowPaxosResponse, error) {
+	rsp, err := c.FollowPaxos(ctx, topic, partition, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseFollowPaxosResponse(rsp)
 }
 
 // ReadPageWithResponse Read a page of records
@@ -19071,6 +21064,158 @@ func ParseDrainBrokerResponse(rsp *http.Response) (*DrainBrokerResponse, error) 
 	return response, nil
 }
 
+// ParseKillBrokerResponse parses an HTTP response from a KillBrokerWithResponse call
+func ParseKillBrokerResponse(rsp *http.Response) (*KillBrokerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &KillBrokerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 202:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseCheckBrokerStopResponse parses an HTTP response from a CheckBrokerStopWithResponse call
+func ParseCheckBrokerStopResponse(rsp *http.Response) (*CheckBrokerStopResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CheckBrokerStopResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest StopCheck
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers CheckBrokerStopResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseGetClusterResponse parses an HTTP response from a GetClusterWithResponse call
 func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -19132,6 +21277,87 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetClusterResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseFollowClusterResponse parses an HTTP response from a FollowClusterWithResponse call
+func ParseFollowClusterResponse(rsp *http.Response) (*FollowClusterResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &FollowClusterResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers FollowClusterResponse200Headers
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -20838,6 +23064,87 @@ func ParseCancelOperationResponse(rsp *http.Response) (*CancelOperationResponse,
 	return response, nil
 }
 
+// ParseGetRatesResponse parses an HTTP response from a GetRatesWithResponse call
+func ParseGetRatesResponse(rsp *http.Response) (*GetRatesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetRatesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Rates
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetRatesResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseCreateTicketResponse parses an HTTP response from a CreateTicketWithResponse call
 func ParseCreateTicketResponse(rsp *http.Response) (*CreateTicketResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -21797,6 +24104,13 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 			}
 			headers.IdempotencyReplayed = &value
 		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -21821,6 +24135,13 @@ func ParseProduceBatchResponse(rsp *http.Response) (*ProduceBatchResponse, error
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers ProduceBatchResponse201Headers
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -22822,6 +25143,115 @@ func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error
 	return response, nil
 }
 
+// ParseGetGroupLagResponse parses an HTTP response from a GetGroupLagWithResponse call
+func ParseGetGroupLagResponse(rsp *http.Response) (*GetGroupLagResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetGroupLagResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupLag
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetGroupLagResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseRemoveGroupMemberResponse parses an HTTP response from a RemoveGroupMemberWithResponse call
 func ParseRemoveGroupMemberResponse(rsp *http.Response) (*RemoveGroupMemberResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -23667,6 +26097,108 @@ func ParseSettleDeliveryResponse(rsp *http.Response) (*SettleDeliveryResponse, e
 	return response, nil
 }
 
+// ParseGetHistogramResponse parses an HTTP response from a GetHistogramWithResponse call
+func ParseGetHistogramResponse(rsp *http.Response) (*GetHistogramResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetHistogramResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Histogram
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetHistogramResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseIngestRecordsResponse parses an HTTP response from a IngestRecordsWithResponse call
 func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -24206,6 +26738,101 @@ func ParseGetPaxosResponse(rsp *http.Response) (*GetPaxosResponse, error) {
 	return response, nil
 }
 
+// ParseFollowPaxosResponse parses an HTTP response from a FollowPaxosWithResponse call
+func ParseFollowPaxosResponse(rsp *http.Response) (*FollowPaxosResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &FollowPaxosResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers FollowPaxosResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseReadPageResponse parses an HTTP response from a ReadPageWithResponse call
 func ParseReadPageResponse(rsp *http.Response) (*ReadPageResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -24509,6 +27136,13 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			}
 			headers.ETag = &value
 		}
+		if values := rsp.Header.Values("Record-Ballot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Ballot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordBallot = &value
+		}
 		if values := rsp.Header.Values("Record-Headers-Base64"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Headers-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
@@ -24544,6 +27178,13 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			}
 			headers.RecordPartition = value
 		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Record-Timestamp"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Timestamp", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -24568,6 +27209,20 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers ReadRecordResponse204Headers
+		if values := rsp.Header.Values("Record-Ballot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Ballot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordBallot = &value
+		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -25208,6 +27863,13 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 			}
 			headers.IdempotencyReplayed = &value
 		}
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -25232,6 +27894,13 @@ func ParseProduceRecordResponse(rsp *http.Response) (*ProduceRecordResponse, err
 		response.Headers200 = &headers
 	case rsp.StatusCode == 201:
 		var headers ProduceRecordResponse201Headers
+		if values := rsp.Header.Values("Record-Slot"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Slot", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordSlot = &value
+		}
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {

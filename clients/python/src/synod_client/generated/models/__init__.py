@@ -28,6 +28,10 @@ from .binary_record_input_headers_base_64 import BinaryRecordInputHeadersBase64
 from .binary_records_frame import BinaryRecordsFrame
 from .broker import Broker
 from .broker_disk import BrokerDisk
+from .broker_event import BrokerEvent
+from .broker_event_cause import BrokerEventCause
+from .broker_event_state import BrokerEventState
+from .broker_event_type import BrokerEventType
 from .broker_lag import BrokerLag
 from .broker_list import BrokerList
 from .broker_membership import BrokerMembership
@@ -36,6 +40,10 @@ from .caller import Caller
 from .changed_issuer import ChangedIssuer
 from .changed_key import ChangedKey
 from .cluster import Cluster
+from .cluster_dev import ClusterDev
+from .controller_event import ControllerEvent
+from .controller_event_reason import ControllerEventReason
+from .controller_event_type import ControllerEventType
 from .created_key import CreatedKey
 from .credit_frame import CreditFrame
 from .credit_frame_type import CreditFrameType
@@ -44,8 +52,11 @@ from .end_frame_type import EndFrameType
 from .error_code import ErrorCode
 from .error_frame import ErrorFrame
 from .error_frame_type import ErrorFrameType
+from .events_frame import EventsFrame
+from .events_frame_type import EventsFrameType
 from .expiring_frame import ExpiringFrame
 from .expiring_frame_type import ExpiringFrameType
+from .feed_event import FeedEvent
 from .fetch_next_mode import FetchNextMode
 from .fetch_records_mode import FetchRecordsMode
 from .fetched import Fetched
@@ -56,6 +67,7 @@ from .get_asyncapi_json_response_200 import GetAsyncapiJsonResponse200
 from .get_offsets_linearizable import GetOffsetsLinearizable
 from .get_offsets_redirect import GetOffsetsRedirect
 from .get_openapi_json_response_200 import GetOpenapiJsonResponse200
+from .get_rates_by import GetRatesBy
 from .get_topic_linearizable import GetTopicLinearizable
 from .goaway_frame import GoawayFrame
 from .goaway_frame_type import GoawayFrameType
@@ -65,11 +77,14 @@ from .group_config_change import GroupConfigChange
 from .group_config_change_order import GroupConfigChangeOrder
 from .group_config_order import GroupConfigOrder
 from .group_info import GroupInfo
+from .group_lag import GroupLag
+from .group_lag_sample import GroupLagSample
 from .group_list import GroupList
 from .group_member import GroupMember
 from .group_mode import GroupMode
 from .group_partition import GroupPartition
 from .group_position import GroupPosition
+from .group_rates import GroupRates
 from .group_seek import GroupSeek
 from .group_seek_position import GroupSeekPosition
 from .group_seek_result import GroupSeekResult
@@ -77,10 +92,12 @@ from .group_spec import GroupSpec
 from .group_status import GroupStatus
 from .group_status_blocked_by import GroupStatusBlockedBy
 from .group_summary import GroupSummary
+from .group_summary_blocked_by import GroupSummaryBlockedBy
 from .health import Health
 from .health_status import HealthStatus
 from .heartbeat_frame import HeartbeatFrame
 from .heartbeat_frame_type import HeartbeatFrameType
+from .histogram import Histogram
 from .ingest_records_acks import IngestRecordsAcks
 from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
@@ -98,14 +115,24 @@ from .key_change import KeyChange
 from .key_details import KeyDetails
 from .key_list import KeyList
 from .key_spec import KeySpec
+from .latency import Latency
+from .leader_event import LeaderEvent
+from .leader_event_reason import LeaderEventReason
+from .leader_event_type import LeaderEventType
 from .leader_move import LeaderMove
+from .leadership import Leadership
+from .leadership_reason import LeadershipReason
 from .leased_record import LeasedRecord
 from .leased_record_headers import LeasedRecordHeaders
 from .leased_record_headers_base_64 import LeasedRecordHeadersBase64
 from .limits import Limits
 from .limits_change import LimitsChange
+from .list_topics_sort import ListTopicsSort
+from .list_topics_stats import ListTopicsStats
 from .offsets import Offsets
 from .operation import Operation
+from .operation_event import OperationEvent
+from .operation_event_type import OperationEventType
 from .operation_kind import OperationKind
 from .operation_list import OperationList
 from .operation_state import OperationState
@@ -118,7 +145,13 @@ from .partition import Partition
 from .partition_assignment import PartitionAssignment
 from .partition_claim import PartitionClaim
 from .paxos import Paxos
+from .paxos_event import PaxosEvent
+from .paxos_event_type import PaxosEventType
 from .paxos_role import PaxosRole
+from .paxos_step import PaxosStep
+from .paxos_step_kind import PaxosStepKind
+from .paxos_step_message import PaxosStepMessage
+from .paxos_step_role import PaxosStepRole
 from .ping_frame import PingFrame
 from .ping_frame_type import PingFrameType
 from .pong_frame import PongFrame
@@ -136,6 +169,8 @@ from .produce_record_redirect import ProduceRecordRedirect
 from .produced_frame import ProducedFrame
 from .produced_frame_type import ProducedFrameType
 from .protected_resource import ProtectedResource
+from .rate_series import RateSeries
+from .rates import Rates
 from .read_page_consistency import ReadPageConsistency
 from .read_page_redirect import ReadPageRedirect
 from .read_record_consistency import ReadRecordConsistency
@@ -157,6 +192,9 @@ from .released_partition import ReleasedPartition
 from .remaining import Remaining
 from .remove_broker_force import RemoveBrokerForce
 from .replica import Replica
+from .replica_event import ReplicaEvent
+from .replica_event_state import ReplicaEventState
+from .replica_event_type import ReplicaEventType
 from .replica_state import ReplicaState
 from .replicas import Replicas
 from .reset_frame import ResetFrame
@@ -180,6 +218,22 @@ from .settled import Settled
 from .settlement import Settlement
 from .settlement_failure import SettlementFailure
 from .settlement_rest import SettlementRest
+from .slot_run import SlotRun
+from .snapshot_broker import SnapshotBroker
+from .snapshot_broker_cause import SnapshotBrokerCause
+from .snapshot_broker_disk import SnapshotBrokerDisk
+from .snapshot_broker_membership import SnapshotBrokerMembership
+from .snapshot_broker_state import SnapshotBrokerState
+from .snapshot_copies import SnapshotCopies
+from .snapshot_event import SnapshotEvent
+from .snapshot_event_type import SnapshotEventType
+from .snapshot_partition import SnapshotPartition
+from .snapshot_topic import SnapshotTopic
+from .stage_latencies import StageLatencies
+from .stop_check import StopCheck
+from .stop_example import StopExample
+from .stop_impact import StopImpact
+from .stop_impact_counts import StopImpactCounts
 from .stream_topic_consistency import StreamTopicConsistency
 from .stream_topic_follow import StreamTopicFollow
 from .stream_topic_redirect import StreamTopicRedirect
@@ -207,10 +261,15 @@ from .topic_config_change_partitioner import TopicConfigChangePartitioner
 from .topic_config_cleanup import TopicConfigCleanup
 from .topic_config_on_full import TopicConfigOnFull
 from .topic_config_partitioner import TopicConfigPartitioner
+from .topic_event import TopicEvent
+from .topic_event_change import TopicEventChange
+from .topic_event_type import TopicEventType
 from .topic_list import TopicList
 from .topic_page import TopicPage
 from .topic_spec import TopicSpec
+from .topic_stats import TopicStats
 from .topic_summary import TopicSummary
+from .topic_totals import TopicTotals
 from .trim import Trim
 from .trimmed import Trimmed
 from .unpark import Unpark
@@ -219,6 +278,9 @@ from .unparked import Unparked
 from .unsubscribe_frame import UnsubscribeFrame
 from .unsubscribe_frame_rest import UnsubscribeFrameRest
 from .unsubscribe_frame_type import UnsubscribeFrameType
+from .watch_frame import WatchFrame
+from .watch_frame_feed import WatchFrameFeed
+from .watch_frame_type import WatchFrameType
 from .welcome_frame import WelcomeFrame
 from .welcome_frame_limits import WelcomeFrameLimits
 from .welcome_frame_type import WelcomeFrameType
@@ -252,6 +314,10 @@ __all__ = (
     "BinaryRecordsFrame",
     "Broker",
     "BrokerDisk",
+    "BrokerEvent",
+    "BrokerEventCause",
+    "BrokerEventState",
+    "BrokerEventType",
     "BrokerLag",
     "BrokerList",
     "BrokerMembership",
@@ -260,6 +326,10 @@ __all__ = (
     "ChangedIssuer",
     "ChangedKey",
     "Cluster",
+    "ClusterDev",
+    "ControllerEvent",
+    "ControllerEventReason",
+    "ControllerEventType",
     "CreatedKey",
     "CreditFrame",
     "CreditFrameType",
@@ -268,8 +338,11 @@ __all__ = (
     "ErrorCode",
     "ErrorFrame",
     "ErrorFrameType",
+    "EventsFrame",
+    "EventsFrameType",
     "ExpiringFrame",
     "ExpiringFrameType",
+    "FeedEvent",
     "FetchNextMode",
     "FetchRecordsMode",
     "Fetched",
@@ -280,6 +353,7 @@ __all__ = (
     "GetOffsetsLinearizable",
     "GetOffsetsRedirect",
     "GetOpenapiJsonResponse200",
+    "GetRatesBy",
     "GetTopicLinearizable",
     "GoawayFrame",
     "GoawayFrameType",
@@ -289,11 +363,14 @@ __all__ = (
     "GroupConfigChangeOrder",
     "GroupConfigOrder",
     "GroupInfo",
+    "GroupLag",
+    "GroupLagSample",
     "GroupList",
     "GroupMember",
     "GroupMode",
     "GroupPartition",
     "GroupPosition",
+    "GroupRates",
     "GroupSeek",
     "GroupSeekPosition",
     "GroupSeekResult",
@@ -301,10 +378,12 @@ __all__ = (
     "GroupStatus",
     "GroupStatusBlockedBy",
     "GroupSummary",
+    "GroupSummaryBlockedBy",
     "Health",
     "HealthStatus",
     "HeartbeatFrame",
     "HeartbeatFrameType",
+    "Histogram",
     "IngestRecordsAcks",
     "IngestRecordsReceipts",
     "IngestRecordsRedirect",
@@ -322,14 +401,24 @@ __all__ = (
     "KeyDetails",
     "KeyList",
     "KeySpec",
+    "Latency",
+    "LeaderEvent",
+    "LeaderEventReason",
+    "LeaderEventType",
     "LeaderMove",
+    "Leadership",
+    "LeadershipReason",
     "LeasedRecord",
     "LeasedRecordHeaders",
     "LeasedRecordHeadersBase64",
     "Limits",
     "LimitsChange",
+    "ListTopicsSort",
+    "ListTopicsStats",
     "Offsets",
     "Operation",
+    "OperationEvent",
+    "OperationEventType",
     "OperationKind",
     "OperationList",
     "OperationState",
@@ -342,7 +431,13 @@ __all__ = (
     "PartitionAssignment",
     "PartitionClaim",
     "Paxos",
+    "PaxosEvent",
+    "PaxosEventType",
     "PaxosRole",
+    "PaxosStep",
+    "PaxosStepKind",
+    "PaxosStepMessage",
+    "PaxosStepRole",
     "PingFrame",
     "PingFrameType",
     "PongFrame",
@@ -360,6 +455,8 @@ __all__ = (
     "ProducedFrame",
     "ProducedFrameType",
     "ProtectedResource",
+    "RateSeries",
+    "Rates",
     "ReadPageConsistency",
     "ReadPageRedirect",
     "ReadRecordConsistency",
@@ -381,6 +478,9 @@ __all__ = (
     "Remaining",
     "RemoveBrokerForce",
     "Replica",
+    "ReplicaEvent",
+    "ReplicaEventState",
+    "ReplicaEventType",
     "ReplicaState",
     "Replicas",
     "ResetFrame",
@@ -404,6 +504,22 @@ __all__ = (
     "Settlement",
     "SettlementFailure",
     "SettlementRest",
+    "SlotRun",
+    "SnapshotBroker",
+    "SnapshotBrokerCause",
+    "SnapshotBrokerDisk",
+    "SnapshotBrokerMembership",
+    "SnapshotBrokerState",
+    "SnapshotCopies",
+    "SnapshotEvent",
+    "SnapshotEventType",
+    "SnapshotPartition",
+    "SnapshotTopic",
+    "StageLatencies",
+    "StopCheck",
+    "StopExample",
+    "StopImpact",
+    "StopImpactCounts",
     "StreamTopicConsistency",
     "StreamTopicFollow",
     "StreamTopicRedirect",
@@ -431,10 +547,15 @@ __all__ = (
     "TopicConfigCleanup",
     "TopicConfigOnFull",
     "TopicConfigPartitioner",
+    "TopicEvent",
+    "TopicEventChange",
+    "TopicEventType",
     "TopicList",
     "TopicPage",
     "TopicSpec",
+    "TopicStats",
     "TopicSummary",
+    "TopicTotals",
     "Trim",
     "Trimmed",
     "Unpark",
@@ -443,6 +564,9 @@ __all__ = (
     "UnsubscribeFrame",
     "UnsubscribeFrameRest",
     "UnsubscribeFrameType",
+    "WatchFrame",
+    "WatchFrameFeed",
+    "WatchFrameType",
     "WelcomeFrame",
     "WelcomeFrameLimits",
     "WelcomeFrameType",

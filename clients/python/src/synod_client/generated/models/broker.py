@@ -13,6 +13,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.broker_lag import BrokerLag
+    from ..models.stage_latencies import StageLatencies
 
 
 T = TypeVar("T", bound="Broker")
@@ -32,11 +33,22 @@ class Broker:
         url (str): The broker’s URL for clients.
         version (str):
         disk (BrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted for a dead broker.
-        disk_free_bytes (int | Unset): Reported only for the responding broker.
+        disk_free_bytes (int | Unset): Free space on the disk of the data folder.
+        disk_size_bytes (int | Unset): The size of that disk.
         lag (BrokerLag | Unset): The lag of this broker’s slowest replica, among the partitions that the responding
             broker leads. Omitted if there are no such replicas.
+        latency (StageLatencies | Unset): The latency of each stage over the last 30 to 60 seconds. Stages that did not
+            run are omitted. `replication` is the time that this broker takes to store a batch on a majority.
+
+            - `queue`: Time that the oldest record of a batch waited to be proposed.
+            - `journal`: Time to write and sync one journal batch.
+            - `replication`: Time from proposal to apply at the leader (sampled).
+            - `apply`: Time to apply one batch of chosen entries to the state machine.
+            - `append`: Time from an append request to its receipt, including forwarding.
+            - `fanOut`: Time from reading records for a subscriber to writing them to its socket.
         pending_store (str | Unset): The new store that is waiting to replace the broker’s lost store.
         reason (str | Unset): Why the broker is fenced.
+        records_per_second (float | Unset): Records stored per second, over the last 5 to 10 seconds.
     """
 
     failure_domain: str
@@ -50,9 +62,12 @@ class Broker:
     version: str
     disk: BrokerDisk | Unset = UNSET
     disk_free_bytes: int | Unset = UNSET
+    disk_size_bytes: int | Unset = UNSET
     lag: BrokerLag | Unset = UNSET
+    latency: StageLatencies | Unset = UNSET
     pending_store: str | Unset = UNSET
     reason: str | Unset = UNSET
+    records_per_second: float | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -80,13 +95,21 @@ class Broker:
 
         disk_free_bytes = self.disk_free_bytes
 
+        disk_size_bytes = self.disk_size_bytes
+
         lag: dict[str, Any] | Unset = UNSET
         if not isinstance(self.lag, Unset):
             lag = self.lag.to_dict()
 
+        latency: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.latency, Unset):
+            latency = self.latency.to_dict()
+
         pending_store = self.pending_store
 
         reason = self.reason
+
+        records_per_second = self.records_per_second
 
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
@@ -107,18 +130,25 @@ class Broker:
             field_dict["disk"] = disk
         if disk_free_bytes is not UNSET:
             field_dict["diskFreeBytes"] = disk_free_bytes
+        if disk_size_bytes is not UNSET:
+            field_dict["diskSizeBytes"] = disk_size_bytes
         if lag is not UNSET:
             field_dict["lag"] = lag
+        if latency is not UNSET:
+            field_dict["latency"] = latency
         if pending_store is not UNSET:
             field_dict["pendingStore"] = pending_store
         if reason is not UNSET:
             field_dict["reason"] = reason
+        if records_per_second is not UNSET:
+            field_dict["recordsPerSecond"] = records_per_second
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.broker_lag import BrokerLag
+        from ..models.stage_latencies import StageLatencies
 
         d = dict(src_dict)
         failure_domain = d.pop("failureDomain")
@@ -148,6 +178,8 @@ class Broker:
 
         disk_free_bytes = d.pop("diskFreeBytes", UNSET)
 
+        disk_size_bytes = d.pop("diskSizeBytes", UNSET)
+
         _lag = d.pop("lag", UNSET)
         lag: BrokerLag | Unset
         if isinstance(_lag, Unset):
@@ -155,9 +187,18 @@ class Broker:
         else:
             lag = BrokerLag.from_dict(_lag)
 
+        _latency = d.pop("latency", UNSET)
+        latency: StageLatencies | Unset
+        if isinstance(_latency, Unset):
+            latency = UNSET
+        else:
+            latency = StageLatencies.from_dict(_latency)
+
         pending_store = d.pop("pendingStore", UNSET)
 
         reason = d.pop("reason", UNSET)
+
+        records_per_second = d.pop("recordsPerSecond", UNSET)
 
         broker = cls(
             failure_domain=failure_domain,
@@ -171,9 +212,12 @@ class Broker:
             version=version,
             disk=disk,
             disk_free_bytes=disk_free_bytes,
+            disk_size_bytes=disk_size_bytes,
             lag=lag,
+            latency=latency,
             pending_store=pending_store,
             reason=reason,
+            records_per_second=records_per_second,
         )
 
         broker.additional_properties = d

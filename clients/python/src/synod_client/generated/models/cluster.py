@@ -1,12 +1,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, Self, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
 
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
 from ..types import UNSET, Unset
+
+if TYPE_CHECKING:
+    from ..models.cluster_dev import ClusterDev
+
 
 T = TypeVar("T", bound="Cluster")
 
@@ -23,6 +27,7 @@ class Cluster:
         id (str): The cluster’s id.
         version (str): The version of the responding broker.
         controller (str | Unset): The leader of the metadata group. Omitted while there is none. Example: 1.
+        dev (ClusterDev | Unset): Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.
         feature_level (int | Unset): The active feature level. Absent while the broker is starting.
     """
 
@@ -33,6 +38,7 @@ class Cluster:
     id: str
     version: str
     controller: str | Unset = UNSET
+    dev: ClusterDev | Unset = UNSET
     feature_level: int | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -51,6 +57,10 @@ class Cluster:
 
         controller = self.controller
 
+        dev: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.dev, Unset):
+            dev = self.dev.to_dict()
+
         feature_level = self.feature_level
 
         field_dict: dict[str, Any] = {}
@@ -67,6 +77,8 @@ class Cluster:
         )
         if controller is not UNSET:
             field_dict["controller"] = controller
+        if dev is not UNSET:
+            field_dict["dev"] = dev
         if feature_level is not UNSET:
             field_dict["featureLevel"] = feature_level
 
@@ -74,6 +86,8 @@ class Cluster:
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.cluster_dev import ClusterDev
+
         d = dict(src_dict)
         alive_count = d.pop("aliveCount")
 
@@ -89,6 +103,13 @@ class Cluster:
 
         controller = d.pop("controller", UNSET)
 
+        _dev = d.pop("dev", UNSET)
+        dev: ClusterDev | Unset
+        if isinstance(_dev, Unset):
+            dev = UNSET
+        else:
+            dev = ClusterDev.from_dict(_dev)
+
         feature_level = d.pop("featureLevel", UNSET)
 
         cluster = cls(
@@ -99,6 +120,7 @@ class Cluster:
             id=id,
             version=version,
             controller=controller,
+            dev=dev,
             feature_level=feature_level,
         )
 

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from ..models.group_config import GroupConfig
     from ..models.group_member import GroupMember
     from ..models.group_partition import GroupPartition
+    from ..models.group_rates import GroupRates
 
 
 T = TypeVar("T", bound="GroupStatus")
@@ -26,6 +27,7 @@ class GroupStatus:
     Attributes:
         config (GroupConfig):
         coordinator (str): The broker that currently manages the group. Example: 1.
+        fetches (int): Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
         id (str): Changes if the group is deleted and created again.
         lag (int): Retained records that are neither acknowledged nor parked.
         lag_ms (int): The age of the oldest record that counts as lag, or 0.
@@ -38,15 +40,20 @@ class GroupStatus:
         parked (int): Records that have used up their attempts.
         partitions (list[GroupPartition]):
         paused (bool): A paused group delivers no records. Workers can still settle the ones they have.
+        stuck_partitions (int): Ordered partitions that wait for a failing record.
         topic (str): The name of a topic. Example: orders.
+        unknown_partitions (int): Partitions that `lag` omits, because none of their replicas responded.
         used_at (datetime.datetime): When the group was last used. Example: 2026-01-31 12:00:00+00:00.
         blocked_by (GroupStatusBlockedBy | Unset): Present while too many records are open to start new ones. Names the
             state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have
             reached their shared limit.
+        rates (GroupRates | Unset): Averages of the last 30 seconds. Omitted unless the lag of the group is being
+            sampled.
     """
 
     config: GroupConfig
     coordinator: str
+    fetches: int
     id: str
     lag: int
     lag_ms: int
@@ -58,15 +65,20 @@ class GroupStatus:
     parked: int
     partitions: list[GroupPartition]
     paused: bool
+    stuck_partitions: int
     topic: str
+    unknown_partitions: int
     used_at: datetime.datetime
     blocked_by: GroupStatusBlockedBy | Unset = UNSET
+    rates: GroupRates | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
         config = self.config.to_dict()
 
         coordinator = self.coordinator
+
+        fetches = self.fetches
 
         id = self.id
 
@@ -96,7 +108,11 @@ class GroupStatus:
 
         paused = self.paused
 
+        stuck_partitions = self.stuck_partitions
+
         topic = self.topic
+
+        unknown_partitions = self.unknown_partitions
 
         used_at = self.used_at.isoformat()
 
@@ -104,12 +120,17 @@ class GroupStatus:
         if not isinstance(self.blocked_by, Unset):
             blocked_by = self.blocked_by.value
 
+        rates: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.rates, Unset):
+            rates = self.rates.to_dict()
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
             {
                 "config": config,
                 "coordinator": coordinator,
+                "fetches": fetches,
                 "id": id,
                 "lag": lag,
                 "lagMs": lag_ms,
@@ -121,12 +142,16 @@ class GroupStatus:
                 "parked": parked,
                 "partitions": partitions,
                 "paused": paused,
+                "stuckPartitions": stuck_partitions,
                 "topic": topic,
+                "unknownPartitions": unknown_partitions,
                 "usedAt": used_at,
             }
         )
         if blocked_by is not UNSET:
             field_dict["blockedBy"] = blocked_by
+        if rates is not UNSET:
+            field_dict["rates"] = rates
 
         return field_dict
 
@@ -135,11 +160,14 @@ class GroupStatus:
         from ..models.group_config import GroupConfig
         from ..models.group_member import GroupMember
         from ..models.group_partition import GroupPartition
+        from ..models.group_rates import GroupRates
 
         d = dict(src_dict)
         config = GroupConfig.from_dict(d.pop("config"))
 
         coordinator = d.pop("coordinator")
+
+        fetches = d.pop("fetches")
 
         id = d.pop("id")
 
@@ -173,7 +201,11 @@ class GroupStatus:
 
         paused = d.pop("paused")
 
+        stuck_partitions = d.pop("stuckPartitions")
+
         topic = d.pop("topic")
+
+        unknown_partitions = d.pop("unknownPartitions")
 
         used_at = datetime.datetime.fromisoformat(d.pop("usedAt"))
 
@@ -184,9 +216,17 @@ class GroupStatus:
         else:
             blocked_by = GroupStatusBlockedBy(_blocked_by)
 
+        _rates = d.pop("rates", UNSET)
+        rates: GroupRates | Unset
+        if isinstance(_rates, Unset):
+            rates = UNSET
+        else:
+            rates = GroupRates.from_dict(_rates)
+
         group_status = cls(
             config=config,
             coordinator=coordinator,
+            fetches=fetches,
             id=id,
             lag=lag,
             lag_ms=lag_ms,
@@ -198,9 +238,12 @@ class GroupStatus:
             parked=parked,
             partitions=partitions,
             paused=paused,
+            stuck_partitions=stuck_partitions,
             topic=topic,
+            unknown_partitions=unknown_partitions,
             used_at=used_at,
             blocked_by=blocked_by,
+            rates=rates,
         )
 
         group_status.additional_properties = d

@@ -2,12 +2,18 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Mapping
-from typing import Any, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
 from ..models.group_mode import GroupMode
+from ..models.group_summary_blocked_by import GroupSummaryBlockedBy
+from ..types import UNSET, Unset
+
+if TYPE_CHECKING:
+    from ..models.group_rates import GroupRates
+
 
 T = TypeVar("T", bound="GroupSummary")
 
@@ -16,6 +22,7 @@ T = TypeVar("T", bound="GroupSummary")
 class GroupSummary:
     """
     Attributes:
+        fetches (int): Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
         lag (int): Retained records that are neither acknowledged nor parked.
         lag_ms (int): The age of the oldest record that counts as lag, or 0.
         members (int): The members of an ordered group. HTTP workers and queue workers are not members.
@@ -24,10 +31,18 @@ class GroupSummary:
         name (str): The name of a consumer group. Example: mailer.
         parked (int): Records that have used up their attempts.
         paused (bool): A paused group delivers no records. Workers can still settle the ones they have.
+        stuck_partitions (int): Ordered partitions that wait for a failing record.
         topic (str): The name of a topic. Example: orders.
+        unknown_partitions (int): Partitions that `lag` omits, because none of their replicas responded.
         used_at (datetime.datetime): When the group was last used. Example: 2026-01-31 12:00:00+00:00.
+        blocked_by (GroupSummaryBlockedBy | Unset): Present while too many records are open to start new ones. Names the
+            state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have
+            reached their shared limit.
+        rates (GroupRates | Unset): Averages of the last 30 seconds. Omitted unless the lag of the group is being
+            sampled.
     """
 
+    fetches: int
     lag: int
     lag_ms: int
     members: int
@@ -35,11 +50,17 @@ class GroupSummary:
     name: str
     parked: int
     paused: bool
+    stuck_partitions: int
     topic: str
+    unknown_partitions: int
     used_at: datetime.datetime
+    blocked_by: GroupSummaryBlockedBy | Unset = UNSET
+    rates: GroupRates | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
+        fetches = self.fetches
+
         lag = self.lag
 
         lag_ms = self.lag_ms
@@ -54,14 +75,27 @@ class GroupSummary:
 
         paused = self.paused
 
+        stuck_partitions = self.stuck_partitions
+
         topic = self.topic
 
+        unknown_partitions = self.unknown_partitions
+
         used_at = self.used_at.isoformat()
+
+        blocked_by: str | Unset = UNSET
+        if not isinstance(self.blocked_by, Unset):
+            blocked_by = self.blocked_by.value
+
+        rates: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.rates, Unset):
+            rates = self.rates.to_dict()
 
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
             {
+                "fetches": fetches,
                 "lag": lag,
                 "lagMs": lag_ms,
                 "members": members,
@@ -69,16 +103,26 @@ class GroupSummary:
                 "name": name,
                 "parked": parked,
                 "paused": paused,
+                "stuckPartitions": stuck_partitions,
                 "topic": topic,
+                "unknownPartitions": unknown_partitions,
                 "usedAt": used_at,
             }
         )
+        if blocked_by is not UNSET:
+            field_dict["blockedBy"] = blocked_by
+        if rates is not UNSET:
+            field_dict["rates"] = rates
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.group_rates import GroupRates
+
         d = dict(src_dict)
+        fetches = d.pop("fetches")
+
         lag = d.pop("lag")
 
         lag_ms = d.pop("lagMs")
@@ -93,11 +137,30 @@ class GroupSummary:
 
         paused = d.pop("paused")
 
+        stuck_partitions = d.pop("stuckPartitions")
+
         topic = d.pop("topic")
+
+        unknown_partitions = d.pop("unknownPartitions")
 
         used_at = datetime.datetime.fromisoformat(d.pop("usedAt"))
 
+        _blocked_by = d.pop("blockedBy", UNSET)
+        blocked_by: GroupSummaryBlockedBy | Unset
+        if isinstance(_blocked_by, Unset):
+            blocked_by = UNSET
+        else:
+            blocked_by = GroupSummaryBlockedBy(_blocked_by)
+
+        _rates = d.pop("rates", UNSET)
+        rates: GroupRates | Unset
+        if isinstance(_rates, Unset):
+            rates = UNSET
+        else:
+            rates = GroupRates.from_dict(_rates)
+
         group_summary = cls(
+            fetches=fetches,
             lag=lag,
             lag_ms=lag_ms,
             members=members,
@@ -105,8 +168,12 @@ class GroupSummary:
             name=name,
             parked=parked,
             paused=paused,
+            stuck_partitions=stuck_partitions,
             topic=topic,
+            unknown_partitions=unknown_partitions,
             used_at=used_at,
+            blocked_by=blocked_by,
+            rates=rates,
         )
 
         group_summary.additional_properties = d

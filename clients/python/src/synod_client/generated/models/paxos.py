@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Self, TypeVar, cast
 
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
@@ -10,7 +10,9 @@ from ..models.paxos_role import PaxosRole
 from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
+    from ..models.leadership import Leadership
     from ..models.replica import Replica
+    from ..models.slot_run import SlotRun
 
 
 T = TypeVar("T", bound="Paxos")
@@ -26,11 +28,17 @@ class Paxos:
         ballot (str): The current ballot.
         chosen (int): The highest slot known to be chosen.
         high_watermark (int): The first offset that is not yet readable.
+        leaderships (list[Leadership]): The last 16 elections that running brokers have seen, newest first.
+        log_end (list[SlotRun]): The proposers of the last 64 chosen slots, oldest first. It omits slots that are older
+            than all running brokers.
+        max_lag_ms (int): A replica that lags by more milliseconds is not in sync.
+        max_lag_slots (int): A replica that lags by more slots is not in sync.
         partition (int): The partition number, starting at 0.
         promised (str): The highest ballot promised.
         replicas (list[Replica]):
         role (PaxosRole):
         topic (str): The name of a topic. Example: orders.
+        voters (list[str]): A majority of them decides.
         leader (str | Unset): Omitted until the replicas elect a leader. Example: 1.
     """
 
@@ -40,11 +48,16 @@ class Paxos:
     ballot: str
     chosen: int
     high_watermark: int
+    leaderships: list[Leadership]
+    log_end: list[SlotRun]
+    max_lag_ms: int
+    max_lag_slots: int
     partition: int
     promised: str
     replicas: list[Replica]
     role: PaxosRole
     topic: str
+    voters: list[str]
     leader: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -61,6 +74,20 @@ class Paxos:
 
         high_watermark = self.high_watermark
 
+        leaderships = []
+        for leaderships_item_data in self.leaderships:
+            leaderships_item = leaderships_item_data.to_dict()
+            leaderships.append(leaderships_item)
+
+        log_end = []
+        for log_end_item_data in self.log_end:
+            log_end_item = log_end_item_data.to_dict()
+            log_end.append(log_end_item)
+
+        max_lag_ms = self.max_lag_ms
+
+        max_lag_slots = self.max_lag_slots
+
         partition = self.partition
 
         promised = self.promised
@@ -74,6 +101,8 @@ class Paxos:
 
         topic = self.topic
 
+        voters = self.voters
+
         leader = self.leader
 
         field_dict: dict[str, Any] = {}
@@ -86,11 +115,16 @@ class Paxos:
                 "ballot": ballot,
                 "chosen": chosen,
                 "highWatermark": high_watermark,
+                "leaderships": leaderships,
+                "logEnd": log_end,
+                "maxLagMs": max_lag_ms,
+                "maxLagSlots": max_lag_slots,
                 "partition": partition,
                 "promised": promised,
                 "replicas": replicas,
                 "role": role,
                 "topic": topic,
+                "voters": voters,
             }
         )
         if leader is not UNSET:
@@ -100,7 +134,9 @@ class Paxos:
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.leadership import Leadership
         from ..models.replica import Replica
+        from ..models.slot_run import SlotRun
 
         d = dict(src_dict)
         accepted = d.pop("accepted")
@@ -114,6 +150,24 @@ class Paxos:
         chosen = d.pop("chosen")
 
         high_watermark = d.pop("highWatermark")
+
+        leaderships = []
+        _leaderships = d.pop("leaderships")
+        for leaderships_item_data in _leaderships:
+            leaderships_item = Leadership.from_dict(leaderships_item_data)
+
+            leaderships.append(leaderships_item)
+
+        log_end = []
+        _log_end = d.pop("logEnd")
+        for log_end_item_data in _log_end:
+            log_end_item = SlotRun.from_dict(log_end_item_data)
+
+            log_end.append(log_end_item)
+
+        max_lag_ms = d.pop("maxLagMs")
+
+        max_lag_slots = d.pop("maxLagSlots")
 
         partition = d.pop("partition")
 
@@ -130,6 +184,8 @@ class Paxos:
 
         topic = d.pop("topic")
 
+        voters = cast(list[str], d.pop("voters"))
+
         leader = d.pop("leader", UNSET)
 
         paxos = cls(
@@ -139,11 +195,16 @@ class Paxos:
             ballot=ballot,
             chosen=chosen,
             high_watermark=high_watermark,
+            leaderships=leaderships,
+            log_end=log_end,
+            max_lag_ms=max_lag_ms,
+            max_lag_slots=max_lag_slots,
             partition=partition,
             promised=promised,
             replicas=replicas,
             role=role,
             topic=topic,
+            voters=voters,
             leader=leader,
         )
 

@@ -10,6 +10,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.topic_summary import TopicSummary
+    from ..models.topic_totals import TopicTotals
 
 
 T = TypeVar("T", bound="TopicList")
@@ -21,10 +22,12 @@ class TopicList:
     Attributes:
         items (list[TopicSummary]):
         next_page_token (str | Unset): The `pageToken` for the next page. Omitted on the last page.
+        totals (TopicTotals | Unset): Only with `stats=true`. Covers the topics of all pages.
     """
 
     items: list[TopicSummary]
     next_page_token: str | Unset = UNSET
+    totals: TopicTotals | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -35,6 +38,10 @@ class TopicList:
 
         next_page_token = self.next_page_token
 
+        totals: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.totals, Unset):
+            totals = self.totals.to_dict()
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
@@ -44,12 +51,15 @@ class TopicList:
         )
         if next_page_token is not UNSET:
             field_dict["nextPageToken"] = next_page_token
+        if totals is not UNSET:
+            field_dict["totals"] = totals
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.topic_summary import TopicSummary
+        from ..models.topic_totals import TopicTotals
 
         d = dict(src_dict)
         items = []
@@ -61,9 +71,17 @@ class TopicList:
 
         next_page_token = d.pop("nextPageToken", UNSET)
 
+        _totals = d.pop("totals", UNSET)
+        totals: TopicTotals | Unset
+        if isinstance(_totals, Unset):
+            totals = UNSET
+        else:
+            totals = TopicTotals.from_dict(_totals)
+
         topic_list = cls(
             items=items,
             next_page_token=next_page_token,
+            totals=totals,
         )
 
         topic_list.additional_properties = d

@@ -7,8 +7,11 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
+from ..types import UNSET, Unset
+
 if TYPE_CHECKING:
     from ..models.topic_config import TopicConfig
+    from ..models.topic_stats import TopicStats
 
 
 T = TypeVar("T", bound="TopicSummary")
@@ -24,6 +27,8 @@ class TopicSummary:
         name (str): The name of a topic. Example: orders.
         partition_count (int): The number of partitions.
         replication_factor (int): Replicas per partition.
+        stats (TopicStats | Unset): Only with `stats=true`. The sums are omitted if no replica of some partition
+            responds.
     """
 
     config: TopicConfig
@@ -32,6 +37,7 @@ class TopicSummary:
     name: str
     partition_count: int
     replication_factor: int
+    stats: TopicStats | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -47,6 +53,10 @@ class TopicSummary:
 
         replication_factor = self.replication_factor
 
+        stats: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.stats, Unset):
+            stats = self.stats.to_dict()
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
@@ -59,12 +69,15 @@ class TopicSummary:
                 "replicationFactor": replication_factor,
             }
         )
+        if stats is not UNSET:
+            field_dict["stats"] = stats
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.topic_config import TopicConfig
+        from ..models.topic_stats import TopicStats
 
         d = dict(src_dict)
         config = TopicConfig.from_dict(d.pop("config"))
@@ -79,6 +92,13 @@ class TopicSummary:
 
         replication_factor = d.pop("replicationFactor")
 
+        _stats = d.pop("stats", UNSET)
+        stats: TopicStats | Unset
+        if isinstance(_stats, Unset):
+            stats = UNSET
+        else:
+            stats = TopicStats.from_dict(_stats)
+
         topic_summary = cls(
             config=config,
             created_at=created_at,
@@ -86,6 +106,7 @@ class TopicSummary:
             name=name,
             partition_count=partition_count,
             replication_factor=replication_factor,
+            stats=stats,
         )
 
         topic_summary.additional_properties = d

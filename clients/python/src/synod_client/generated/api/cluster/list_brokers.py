@@ -69,8 +69,9 @@ def sync_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
-    particular grant.
+     Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk
+    space, rate and latency, so these are omitted if it does not respond. Rate and latency need the
+    right `observe`. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -95,8 +96,9 @@ def sync(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
-    particular grant.
+     Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk
+    space, rate and latency, so these are omitted if it does not respond. Rate and latency need the
+    right `observe`. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -117,8 +119,9 @@ async def asyncio_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
-    particular grant.
+     Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk
+    space, rate and latency, so these are omitted if it does not respond. Rate and latency need the
+    right `observe`. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -141,8 +144,9 @@ async def asyncio(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no
-    particular grant.
+     Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk
+    space, rate and latency, so these are omitted if it does not respond. Rate and latency need the
+    right `observe`. Needs credentials, but no particular grant.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

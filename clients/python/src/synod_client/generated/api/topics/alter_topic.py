@@ -139,8 +139,7 @@ def sync_detailed(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
         body (TopicChange):
 
     Raises:
@@ -178,8 +177,7 @@ def sync(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
         body (TopicChange):
 
     Raises:
@@ -212,8 +210,7 @@ async def asyncio_detailed(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
         body (TopicChange):
 
     Raises:
@@ -249,8 +246,7 @@ async def asyncio(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
         body (TopicChange):
 
     Raises:

@@ -110,8 +110,7 @@ def sync_detailed(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -146,8 +145,7 @@ def sync(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -177,8 +175,7 @@ async def asyncio_detailed(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -211,8 +208,7 @@ async def asyncio(
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
-            "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -4,6 +4,8 @@ from typing import Any
 import httpx
 
 from ...client import AuthenticatedClient, Client
+from ...models.list_topics_sort import ListTopicsSort
+from ...models.list_topics_stats import ListTopicsStats
 from ...models.problem import Problem
 from ...models.topic_list import TopicList
 from ...types import UNSET, Response, Unset
@@ -14,6 +16,9 @@ def _get_kwargs(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    search: str | Unset = UNSET,
+    sort: ListTopicsSort | Unset = ListTopicsSort.NAME,
+    stats: ListTopicsStats | Unset = ListTopicsStats.FALSE,
 ) -> dict[str, Any]:
 
     params: dict[str, Any] = {}
@@ -23,6 +28,20 @@ def _get_kwargs(
     params["limit"] = limit
 
     params["pageToken"] = page_token
+
+    params["search"] = search
+
+    json_sort: str | Unset = UNSET
+    if not isinstance(sort, Unset):
+        json_sort = sort.value
+
+    params["sort"] = json_sort
+
+    json_stats: str | Unset = UNSET
+    if not isinstance(stats, Unset):
+        json_stats = stats.value
+
+    params["stats"] = json_stats
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -85,16 +104,26 @@ def sync_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    search: str | Unset = UNSET,
+    sort: ListTopicsSort | Unset = ListTopicsSort.NAME,
+    stats: ListTopicsStats | Unset = ListTopicsStats.FALSE,
 ) -> Response[Problem | TopicList]:
-    """List topics, sorted by name
+    """List topics
 
-     Lists only the topics that the caller may see, without the live state of their partitions. Needs
-    credentials, but no particular grant.
+     Lists only the topics that the caller may see. Statistics cost one request to each broker, and can
+    be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no
+    particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        search (str | Unset): List only names that contain this text, in any case.
+        sort (ListTopicsSort | Unset): `activity` (the records of the last 15 minutes), `records`
+            and `size` put the largest first. These values change, so a topic can appear on two pages
+            or on none. Default: ListTopicsSort.NAME.
+        stats (ListTopicsStats | Unset): `true` adds `stats` to each topic, and `totals` to the
+            page. Default: ListTopicsStats.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -108,6 +137,9 @@ def sync_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        search=search,
+        sort=sort,
+        stats=stats,
     )
 
     response = client.get_httpx_client().request(
@@ -123,16 +155,26 @@ def sync(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    search: str | Unset = UNSET,
+    sort: ListTopicsSort | Unset = ListTopicsSort.NAME,
+    stats: ListTopicsStats | Unset = ListTopicsStats.FALSE,
 ) -> Problem | TopicList | None:
-    """List topics, sorted by name
+    """List topics
 
-     Lists only the topics that the caller may see, without the live state of their partitions. Needs
-    credentials, but no particular grant.
+     Lists only the topics that the caller may see. Statistics cost one request to each broker, and can
+    be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no
+    particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        search (str | Unset): List only names that contain this text, in any case.
+        sort (ListTopicsSort | Unset): `activity` (the records of the last 15 minutes), `records`
+            and `size` put the largest first. These values change, so a topic can appear on two pages
+            or on none. Default: ListTopicsSort.NAME.
+        stats (ListTopicsStats | Unset): `true` adds `stats` to each topic, and `totals` to the
+            page. Default: ListTopicsStats.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -147,6 +189,9 @@ def sync(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        search=search,
+        sort=sort,
+        stats=stats,
     ).parsed
 
 
@@ -156,16 +201,26 @@ async def asyncio_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    search: str | Unset = UNSET,
+    sort: ListTopicsSort | Unset = ListTopicsSort.NAME,
+    stats: ListTopicsStats | Unset = ListTopicsStats.FALSE,
 ) -> Response[Problem | TopicList]:
-    """List topics, sorted by name
+    """List topics
 
-     Lists only the topics that the caller may see, without the live state of their partitions. Needs
-    credentials, but no particular grant.
+     Lists only the topics that the caller may see. Statistics cost one request to each broker, and can
+    be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no
+    particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        search (str | Unset): List only names that contain this text, in any case.
+        sort (ListTopicsSort | Unset): `activity` (the records of the last 15 minutes), `records`
+            and `size` put the largest first. These values change, so a topic can appear on two pages
+            or on none. Default: ListTopicsSort.NAME.
+        stats (ListTopicsStats | Unset): `true` adds `stats` to each topic, and `totals` to the
+            page. Default: ListTopicsStats.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -179,6 +234,9 @@ async def asyncio_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        search=search,
+        sort=sort,
+        stats=stats,
     )
 
     response = await client.get_async_httpx_client().request(**kwargs)
@@ -192,16 +250,26 @@ async def asyncio(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    search: str | Unset = UNSET,
+    sort: ListTopicsSort | Unset = ListTopicsSort.NAME,
+    stats: ListTopicsStats | Unset = ListTopicsStats.FALSE,
 ) -> Problem | TopicList | None:
-    """List topics, sorted by name
+    """List topics
 
-     Lists only the topics that the caller may see, without the live state of their partitions. Needs
-    credentials, but no particular grant.
+     Lists only the topics that the caller may see. Statistics cost one request to each broker, and can
+    be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no
+    particular grant.
 
     Args:
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        search (str | Unset): List only names that contain this text, in any case.
+        sort (ListTopicsSort | Unset): `activity` (the records of the last 15 minutes), `records`
+            and `size` put the largest first. These values change, so a topic can appear on two pages
+            or on none. Default: ListTopicsSort.NAME.
+        stats (ListTopicsStats | Unset): `true` adds `stats` to each topic, and `totals` to the
+            page. Default: ListTopicsStats.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -217,5 +285,8 @@ async def asyncio(
             prefix=prefix,
             limit=limit,
             page_token=page_token,
+            search=search,
+            sort=sort,
+            stats=stats,
         )
     ).parsed

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -116,27 +116,35 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BinaryRecordInput.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BinaryRecordsFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Broker.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerLag.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Caller.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedIssuer.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Cluster.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterDev.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ControllerEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreatedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreditFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EndFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ErrorFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EventsFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ExpiringFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.FeedEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Fetched.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GoawayFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupConfig.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupConfigChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupInfo.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupLag.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupLagSample.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupMember.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupPartition.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupPosition.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupRates.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSeek.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSeekPosition.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSeekResult.CustomTypeAdapterFactory());
@@ -145,6 +153,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSummary.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Health.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HeartbeatFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Histogram.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Issuer.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerKeyStatus.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerList.CustomTypeAdapterFactory());
@@ -156,12 +165,16 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeyDetails.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeyList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.KeySpec.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Latency.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeaderEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeaderMove.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Leadership.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeasedRecord.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Limits.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LimitsChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Offsets.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Operation.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.OperationEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.OperationList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Page.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ParkedRecord.CustomTypeAdapterFactory());
@@ -170,6 +183,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PartitionAssignment.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PartitionClaim.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Paxos.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PaxosEvent.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PaxosStep.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PingFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PongFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Problem.CustomTypeAdapterFactory());
@@ -178,6 +193,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ProduceFrameProducer.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ProducedFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ProtectedResource.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RateSeries.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Rates.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Receipt.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Record.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordInput.CustomTypeAdapterFactory());
@@ -186,6 +203,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ReleasedPartition.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Remaining.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Replica.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ReplicaEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Replicas.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ResetFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RevokedFrame.CustomTypeAdapterFactory());
@@ -198,6 +216,16 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Settled.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Settlement.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SettlementFailure.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SlotRun.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SnapshotBroker.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SnapshotCopies.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SnapshotEvent.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SnapshotPartition.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SnapshotTopic.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.StageLatencies.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.StopCheck.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.StopExample.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.StopImpactCounts.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.StuckRecord.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SubscribeFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SubscribedFrame.CustomTypeAdapterFactory());
@@ -211,15 +239,19 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicConfig.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicConfigChange.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicPage.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicSpec.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicStats.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicSummary.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicTotals.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Trim.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Trimmed.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Unpark.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Unparked.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.UnsubscribeFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.WatchFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.WelcomeFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.WelcomeFrameLimits.CustomTypeAdapterFactory());
         gson = gsonBuilder.create();

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -952,7 +952,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1028,7 +1028,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1052,7 +1052,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1078,7 +1078,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> The issuer. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1950,8 +1950,8 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
-        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -2046,8 +2046,8 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
-        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -2079,8 +2079,8 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
-        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -2114,8 +2114,8 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
-        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this version of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 200 </td><td> Replaced. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
+        <tr><td> 201 </td><td> Created. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * ETag - Identifies this revision of the issuer, for If-Match. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -31,6 +31,8 @@ import dev.synod.client.generated.model.Broker;
 import dev.synod.client.generated.model.BrokerList;
 import dev.synod.client.generated.model.Cluster;
 import dev.synod.client.generated.model.Problem;
+import dev.synod.client.generated.model.Rates;
+import dev.synod.client.generated.model.StopCheck;
 
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -75,6 +77,158 @@ public class ClusterApi {
         this.localCustomBaseUrl = customBaseUrl;
     }
 
+    /**
+     * Build call for checkBrokerStop
+     * @param broker The id of a broker. (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The result. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call checkBrokerStopCall(@javax.annotation.Nonnull String broker, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/brokers/{broker}/stop-check"
+            .replace("{" + "broker" + "}", localVarApiClient.escapeString(broker.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call checkBrokerStopValidateBeforeCall(@javax.annotation.Nonnull String broker, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'broker' is set
+        if (broker == null) {
+            throw new ApiException("Missing the required parameter 'broker' when calling checkBrokerStop(Async)");
+        }
+
+        return checkBrokerStopCall(broker, _callback);
+
+    }
+
+    /**
+     * Check whether writes would continue without a broker
+     * Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least &#x60;minInSync&#x60;. &#x60;internalTopics&#x60; is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs &#x60;observe&#x60;.
+     * @param broker The id of a broker. (required)
+     * @return StopCheck
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The result. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public StopCheck checkBrokerStop(@javax.annotation.Nonnull String broker) throws ApiException {
+        ApiResponse<StopCheck> localVarResp = checkBrokerStopWithHttpInfo(broker);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Check whether writes would continue without a broker
+     * Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least &#x60;minInSync&#x60;. &#x60;internalTopics&#x60; is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs &#x60;observe&#x60;.
+     * @param broker The id of a broker. (required)
+     * @return ApiResponse&lt;StopCheck&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The result. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<StopCheck> checkBrokerStopWithHttpInfo(@javax.annotation.Nonnull String broker) throws ApiException {
+        okhttp3.Call localVarCall = checkBrokerStopValidateBeforeCall(broker, null);
+        Type localVarReturnType = new TypeToken<StopCheck>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Check whether writes would continue without a broker (asynchronously)
+     * Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least &#x60;minInSync&#x60;. &#x60;internalTopics&#x60; is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs &#x60;observe&#x60;.
+     * @param broker The id of a broker. (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The result. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call checkBrokerStopAsync(@javax.annotation.Nonnull String broker, final ApiCallback<StopCheck> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = checkBrokerStopValidateBeforeCall(broker, _callback);
+        Type localVarReturnType = new TypeToken<StopCheck>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
     /**
      * Build call for finishUpgrade
      * @param _callback Callback for upload/download progress
@@ -218,6 +372,173 @@ public class ClusterApi {
 
         okhttp3.Call localVarCall = finishUpgradeValidateBeforeCall(_callback);
         localVarApiClient.executeAsync(localVarCall, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for followCluster
+     * @param after The last id received, to continue after it. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param lastEventId The last id received. Overrides &#x60;after&#x60;. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call followClusterCall(@javax.annotation.Nullable String after, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/cluster/events";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (after != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("after", after));
+        }
+
+        if (ticket != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("ticket", ticket));
+        }
+
+        final String[] localVarAccepts = {
+            "text/event-stream",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        if (lastEventId != null) {
+            localVarHeaderParams.put("last-event-id", localVarApiClient.parameterToString(lastEventId));
+        }
+
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call followClusterValidateBeforeCall(@javax.annotation.Nullable String after, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, final ApiCallback _callback) throws ApiException {
+        return followClusterCall(after, ticket, lastEventId, _callback);
+
+    }
+
+    /**
+     * Follow what happens in the cluster, as server-sent events
+     * Starts with a &#x60;SnapshotEvent&#x60; and the recent history. Then come &#x60;BrokerEvent&#x60;, &#x60;LeaderEvent&#x60;, &#x60;ControllerEvent&#x60;, &#x60;ReplicaEvent&#x60;, &#x60;TopicEvent&#x60; and &#x60;OperationEvent&#x60;, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs credentials, but no particular grant.
+     * @param after The last id received, to continue after it. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param lastEventId The last id received. Overrides &#x60;after&#x60;. (optional)
+     * @return String
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public String followCluster(@javax.annotation.Nullable String after, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId) throws ApiException {
+        ApiResponse<String> localVarResp = followClusterWithHttpInfo(after, ticket, lastEventId);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Follow what happens in the cluster, as server-sent events
+     * Starts with a &#x60;SnapshotEvent&#x60; and the recent history. Then come &#x60;BrokerEvent&#x60;, &#x60;LeaderEvent&#x60;, &#x60;ControllerEvent&#x60;, &#x60;ReplicaEvent&#x60;, &#x60;TopicEvent&#x60; and &#x60;OperationEvent&#x60;, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs credentials, but no particular grant.
+     * @param after The last id received, to continue after it. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param lastEventId The last id received. Overrides &#x60;after&#x60;. (optional)
+     * @return ApiResponse&lt;String&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<String> followClusterWithHttpInfo(@javax.annotation.Nullable String after, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId) throws ApiException {
+        okhttp3.Call localVarCall = followClusterValidateBeforeCall(after, ticket, lastEventId, null);
+        Type localVarReturnType = new TypeToken<String>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Follow what happens in the cluster, as server-sent events (asynchronously)
+     * Starts with a &#x60;SnapshotEvent&#x60; and the recent history. Then come &#x60;BrokerEvent&#x60;, &#x60;LeaderEvent&#x60;, &#x60;ControllerEvent&#x60;, &#x60;ReplicaEvent&#x60;, &#x60;TopicEvent&#x60; and &#x60;OperationEvent&#x60;, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs credentials, but no particular grant.
+     * @param after The last id received, to continue after it. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param lastEventId The last id received. Overrides &#x60;after&#x60;. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call followClusterAsync(@javax.annotation.Nullable String after, @javax.annotation.Nullable String ticket, @javax.annotation.Nullable String lastEventId, final ApiCallback<String> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = followClusterValidateBeforeCall(after, ticket, lastEventId, _callback);
+        Type localVarReturnType = new TypeToken<String>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
     /**
@@ -511,6 +832,315 @@ public class ClusterApi {
         return localVarCall;
     }
     /**
+     * Build call for getRates
+     * @param by &#x60;broker&#x60;: one series per broker, with the records that it stored as the leader. &#x60;topic&#x60;: one series per topic in &#x60;topics&#x60;, or else for the 100 most active topics. (optional, default to broker)
+     * @param topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. (optional)
+     * @param minutes How far back the series reach. (optional, default to 15)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The rates. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getRatesCall(@javax.annotation.Nullable String by, @javax.annotation.Nullable String topics, @javax.annotation.Nullable Long minutes, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/rates";
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (by != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("by", by));
+        }
+
+        if (topics != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("topics", topics));
+        }
+
+        if (minutes != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("minutes", minutes));
+        }
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call getRatesValidateBeforeCall(@javax.annotation.Nullable String by, @javax.annotation.Nullable String topics, @javax.annotation.Nullable Long minutes, final ApiCallback _callback) throws ApiException {
+        return getRatesCall(by, topics, minutes, _callback);
+
+    }
+
+    /**
+     * Show the records stored per second in the last minutes
+     * Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+     * @param by &#x60;broker&#x60;: one series per broker, with the records that it stored as the leader. &#x60;topic&#x60;: one series per topic in &#x60;topics&#x60;, or else for the 100 most active topics. (optional, default to broker)
+     * @param topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. (optional)
+     * @param minutes How far back the series reach. (optional, default to 15)
+     * @return Rates
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The rates. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public Rates getRates(@javax.annotation.Nullable String by, @javax.annotation.Nullable String topics, @javax.annotation.Nullable Long minutes) throws ApiException {
+        ApiResponse<Rates> localVarResp = getRatesWithHttpInfo(by, topics, minutes);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Show the records stored per second in the last minutes
+     * Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+     * @param by &#x60;broker&#x60;: one series per broker, with the records that it stored as the leader. &#x60;topic&#x60;: one series per topic in &#x60;topics&#x60;, or else for the 100 most active topics. (optional, default to broker)
+     * @param topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. (optional)
+     * @param minutes How far back the series reach. (optional, default to 15)
+     * @return ApiResponse&lt;Rates&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The rates. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Rates> getRatesWithHttpInfo(@javax.annotation.Nullable String by, @javax.annotation.Nullable String topics, @javax.annotation.Nullable Long minutes) throws ApiException {
+        okhttp3.Call localVarCall = getRatesValidateBeforeCall(by, topics, minutes, null);
+        Type localVarReturnType = new TypeToken<Rates>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Show the records stored per second in the last minutes (asynchronously)
+     * Counts only the topics that the caller may see. Every replica keeps the history of its partition in memory, so the history survives as long as one replica keeps running. Needs credentials, but no particular grant.
+     * @param by &#x60;broker&#x60;: one series per broker, with the records that it stored as the leader. &#x60;topic&#x60;: one series per topic in &#x60;topics&#x60;, or else for the 100 most active topics. (optional, default to broker)
+     * @param topics Count only these topics: up to 100 names, separated by commas. Unknown names are ignored. (optional)
+     * @param minutes How far back the series reach. (optional, default to 15)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The rates. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getRatesAsync(@javax.annotation.Nullable String by, @javax.annotation.Nullable String topics, @javax.annotation.Nullable Long minutes, final ApiCallback<Rates> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = getRatesValidateBeforeCall(by, topics, minutes, _callback);
+        Type localVarReturnType = new TypeToken<Rates>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for killBroker
+     * @param broker The id of a broker. (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 202 </td><td> The broker is about to be killed. </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call killBrokerCall(@javax.annotation.Nonnull String broker, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/brokers/{broker}/kill"
+            .replace("{" + "broker" + "}", localVarApiClient.escapeString(broker.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call killBrokerValidateBeforeCall(@javax.annotation.Nonnull String broker, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'broker' is set
+        if (broker == null) {
+            throw new ApiException("Missing the required parameter 'broker' when calling killBroker(Async)");
+        }
+
+        return killBrokerCall(broker, _callback);
+
+    }
+
+    /**
+     * Kill a broker of a development cluster
+     * Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under &#x60;synod dev&#x60;, which starts the broker again after 5 seconds. &#x60;GET /v1/cluster&#x60; then has the field &#x60;dev&#x60;. Needs &#x60;operate&#x60;.
+     * @param broker The id of a broker. (required)
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 202 </td><td> The broker is about to be killed. </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public void killBroker(@javax.annotation.Nonnull String broker) throws ApiException {
+        killBrokerWithHttpInfo(broker);
+    }
+
+    /**
+     * Kill a broker of a development cluster
+     * Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under &#x60;synod dev&#x60;, which starts the broker again after 5 seconds. &#x60;GET /v1/cluster&#x60; then has the field &#x60;dev&#x60;. Needs &#x60;operate&#x60;.
+     * @param broker The id of a broker. (required)
+     * @return ApiResponse&lt;Void&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 202 </td><td> The broker is about to be killed. </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Void> killBrokerWithHttpInfo(@javax.annotation.Nonnull String broker) throws ApiException {
+        okhttp3.Call localVarCall = killBrokerValidateBeforeCall(broker, null);
+        return localVarApiClient.execute(localVarCall);
+    }
+
+    /**
+     * Kill a broker of a development cluster (asynchronously)
+     * Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under &#x60;synod dev&#x60;, which starts the broker again after 5 seconds. &#x60;GET /v1/cluster&#x60; then has the field &#x60;dev&#x60;. Needs &#x60;operate&#x60;.
+     * @param broker The id of a broker. (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 202 </td><td> The broker is about to be killed. </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call killBrokerAsync(@javax.annotation.Nonnull String broker, final ApiCallback<Void> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = killBrokerValidateBeforeCall(broker, _callback);
+        localVarApiClient.executeAsync(localVarCall, _callback);
+        return localVarCall;
+    }
+    /**
      * Build call for listBrokers
      * @param _callback Callback for upload/download progress
      * @return Call to execute
@@ -580,7 +1210,7 @@ public class ClusterApi {
 
     /**
      * List the brokers
-     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+     * Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right &#x60;observe&#x60;. Needs credentials, but no particular grant.
      * @return BrokerList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -602,7 +1232,7 @@ public class ClusterApi {
 
     /**
      * List the brokers
-     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+     * Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right &#x60;observe&#x60;. Needs credentials, but no particular grant.
      * @return ApiResponse&lt;BrokerList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -625,7 +1255,7 @@ public class ClusterApi {
 
     /**
      * List the brokers (asynchronously)
-     * Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
+     * Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, rate and latency, so these are omitted if it does not respond. Rate and latency need the right &#x60;observe&#x60;. Needs credentials, but no particular grant.
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object

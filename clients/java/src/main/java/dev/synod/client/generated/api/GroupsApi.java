@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -30,6 +30,7 @@ import java.io.IOException;
 import dev.synod.client.generated.model.Fetched;
 import dev.synod.client.generated.model.GroupChange;
 import dev.synod.client.generated.model.GroupInfo;
+import dev.synod.client.generated.model.GroupLag;
 import dev.synod.client.generated.model.GroupList;
 import dev.synod.client.generated.model.GroupSeek;
 import dev.synod.client.generated.model.GroupSeekResult;
@@ -1364,6 +1365,180 @@ public class GroupsApi {
 
         okhttp3.Call localVarCall = getGroupValidateBeforeCall(topic, group, _callback);
         Type localVarReturnType = new TypeToken<GroupStatus>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for getGroupLag
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The samples. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getGroupLagCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/groups/{group}/lag"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()))
+            .replace("{" + "group" + "}", localVarApiClient.escapeString(group.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call getGroupLagValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling getGroupLag(Async)");
+        }
+
+        // verify the required parameter 'group' is set
+        if (group == null) {
+            throw new ApiException("Missing the required parameter 'group' when calling getGroupLag(Async)");
+        }
+
+        return getGroupLagCall(topic, group, _callback);
+
+    }
+
+    /**
+     * Show the lag of a consumer group over the last 15 minutes
+     * The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @return GroupLag
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The samples. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public GroupLag getGroupLag(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group) throws ApiException {
+        ApiResponse<GroupLag> localVarResp = getGroupLagWithHttpInfo(topic, group);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Show the lag of a consumer group over the last 15 minutes
+     * The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @return ApiResponse&lt;GroupLag&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The samples. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<GroupLag> getGroupLagWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group) throws ApiException {
+        okhttp3.Call localVarCall = getGroupLagValidateBeforeCall(topic, group, null);
+        Type localVarReturnType = new TypeToken<GroupLag>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Show the lag of a consumer group over the last 15 minutes (asynchronously)
+     * The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The samples. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getGroupLagAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, final ApiCallback<GroupLag> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = getGroupLagValidateBeforeCall(topic, group, _callback);
+        Type localVarReturnType = new TypeToken<GroupLag>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }

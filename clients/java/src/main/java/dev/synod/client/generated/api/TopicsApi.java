@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -27,7 +27,9 @@ import com.google.gson.reflect.TypeToken;
 import java.io.IOException;
 
 
+import dev.synod.client.generated.model.Histogram;
 import dev.synod.client.generated.model.LeaderMove;
+import java.time.OffsetDateTime;
 import dev.synod.client.generated.model.Offsets;
 import dev.synod.client.generated.model.Paxos;
 import dev.synod.client.generated.model.Problem;
@@ -638,6 +640,384 @@ public class TopicsApi {
         return localVarCall;
     }
     /**
+     * Build call for followPaxos
+     * @param topic The name of a topic. (required)
+     * @param partition The partition number, starting at 0. (required)
+     * @param slot Asks the &#x60;paxos&#x60; feed for the path of this slot, such as the &#x60;Record-Slot&#x60; of a receipt. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call followPaxosCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable Integer slot, @javax.annotation.Nullable String ticket, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/partitions/{partition}/paxos/events"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()))
+            .replace("{" + "partition" + "}", localVarApiClient.escapeString(partition.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (slot != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("slot", slot));
+        }
+
+        if (ticket != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("ticket", ticket));
+        }
+
+        final String[] localVarAccepts = {
+            "text/event-stream",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call followPaxosValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable Integer slot, @javax.annotation.Nullable String ticket, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling followPaxos(Async)");
+        }
+
+        // verify the required parameter 'partition' is set
+        if (partition == null) {
+            throw new ApiException("Missing the required parameter 'partition' when calling followPaxos(Async)");
+        }
+
+        return followPaxosCall(topic, partition, slot, ticket, _callback);
+
+    }
+
+    /**
+     * Follow the Paxos messages of a partition, as server-sent events
+     * Each &#x60;PaxosEvent&#x60; has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param partition The partition number, starting at 0. (required)
+     * @param slot Asks the &#x60;paxos&#x60; feed for the path of this slot, such as the &#x60;Record-Slot&#x60; of a receipt. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @return String
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public String followPaxos(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable Integer slot, @javax.annotation.Nullable String ticket) throws ApiException {
+        ApiResponse<String> localVarResp = followPaxosWithHttpInfo(topic, partition, slot, ticket);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Follow the Paxos messages of a partition, as server-sent events
+     * Each &#x60;PaxosEvent&#x60; has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param partition The partition number, starting at 0. (required)
+     * @param slot Asks the &#x60;paxos&#x60; feed for the path of this slot, such as the &#x60;Record-Slot&#x60; of a receipt. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @return ApiResponse&lt;String&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<String> followPaxosWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable Integer slot, @javax.annotation.Nullable String ticket) throws ApiException {
+        okhttp3.Call localVarCall = followPaxosValidateBeforeCall(topic, partition, slot, ticket, null);
+        Type localVarReturnType = new TypeToken<String>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Follow the Paxos messages of a partition, as server-sent events (asynchronously)
+     * Each &#x60;PaxosEvent&#x60; has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a &#x60;type&#x60; and a &#x60;time&#x60;. The broker sends a comment every 15 seconds. A failure ends the stream with a &#x60;problem&#x60; event. Sessions get the same events with a &#x60;watch&#x60; frame. Needs &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param partition The partition number, starting at 0. (required)
+     * @param slot Asks the &#x60;paxos&#x60; feed for the path of this slot, such as the &#x60;Record-Slot&#x60; of a receipt. (optional)
+     * @param ticket From POST /v1/tickets, for clients that cannot send &#x60;Authorization&#x60;. Such a request is never redirected. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The events. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;draining&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call followPaxosAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Integer partition, @javax.annotation.Nullable Integer slot, @javax.annotation.Nullable String ticket, final ApiCallback<String> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = followPaxosValidateBeforeCall(topic, partition, slot, ticket, _callback);
+        Type localVarReturnType = new TypeToken<String>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for getHistogram
+     * @param topic The name of a topic. (required)
+     * @param from The start of the range. Default: the time of the first record, rounded down to a round bucket length. (optional)
+     * @param to The exclusive end of the range. Default: just after the last record. (optional)
+     * @param buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. (optional, default to 100)
+     * @param partition Count only this partition. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The counts. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getHistogramCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable OffsetDateTime from, @javax.annotation.Nullable OffsetDateTime to, @javax.annotation.Nullable Long buckets, @javax.annotation.Nullable Long partition, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/histogram"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (from != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("from", from));
+        }
+
+        if (to != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("to", to));
+        }
+
+        if (buckets != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("buckets", buckets));
+        }
+
+        if (partition != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("partition", partition));
+        }
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call getHistogramValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable OffsetDateTime from, @javax.annotation.Nullable OffsetDateTime to, @javax.annotation.Nullable Long buckets, @javax.annotation.Nullable Long partition, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling getHistogram(Async)");
+        }
+
+        return getHistogramCall(topic, from, to, buckets, partition, _callback);
+
+    }
+
+    /**
+     * Count the records of a topic over time
+     * Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param from The start of the range. Default: the time of the first record, rounded down to a round bucket length. (optional)
+     * @param to The exclusive end of the range. Default: just after the last record. (optional)
+     * @param buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. (optional, default to 100)
+     * @param partition Count only this partition. (optional)
+     * @return Histogram
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The counts. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public Histogram getHistogram(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable OffsetDateTime from, @javax.annotation.Nullable OffsetDateTime to, @javax.annotation.Nullable Long buckets, @javax.annotation.Nullable Long partition) throws ApiException {
+        ApiResponse<Histogram> localVarResp = getHistogramWithHttpInfo(topic, from, to, buckets, partition);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Count the records of a topic over time
+     * Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param from The start of the range. Default: the time of the first record, rounded down to a round bucket length. (optional)
+     * @param to The exclusive end of the range. Default: just after the last record. (optional)
+     * @param buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. (optional, default to 100)
+     * @param partition Count only this partition. (optional)
+     * @return ApiResponse&lt;Histogram&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The counts. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<Histogram> getHistogramWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable OffsetDateTime from, @javax.annotation.Nullable OffsetDateTime to, @javax.annotation.Nullable Long buckets, @javax.annotation.Nullable Long partition) throws ApiException {
+        okhttp3.Call localVarCall = getHistogramValidateBeforeCall(topic, from, to, buckets, partition, null);
+        Type localVarReturnType = new TypeToken<Histogram>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Count the records of a topic over time (asynchronously)
+     * Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs &#x60;read:{topic}&#x60;, or &#x60;produce:{topic}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param from The start of the range. Default: the time of the first record, rounded down to a round bucket length. (optional)
+     * @param to The exclusive end of the range. Default: just after the last record. (optional)
+     * @param buckets The maximum number of buckets. It is lowered if buckets times partitions would exceed 10,000. (optional, default to 100)
+     * @param partition Count only this partition. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The counts. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call getHistogramAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable OffsetDateTime from, @javax.annotation.Nullable OffsetDateTime to, @javax.annotation.Nullable Long buckets, @javax.annotation.Nullable Long partition, final ApiCallback<Histogram> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = getHistogramValidateBeforeCall(topic, from, to, buckets, partition, _callback);
+        Type localVarReturnType = new TypeToken<Histogram>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
      * Build call for getOffsets
      * @param topic The name of a topic. (required)
      * @param partition The partition number, starting at 0. (required)
@@ -1182,6 +1562,9 @@ public class TopicsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param search List only names that contain this text, in any case. (optional)
+     * @param sort &#x60;activity&#x60; (the records of the last 15 minutes), &#x60;records&#x60; and &#x60;size&#x60; put the largest first. These values change, so a topic can appear on two pages or on none. (optional, default to name)
+     * @param stats &#x60;true&#x60; adds &#x60;stats&#x60; to each topic, and &#x60;totals&#x60; to the page. (optional, default to false)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -1197,7 +1580,7 @@ public class TopicsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listTopicsCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call listTopicsCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String search, @javax.annotation.Nullable String sort, @javax.annotation.Nullable String stats, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -1234,6 +1617,18 @@ public class TopicsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("pageToken", pageToken));
         }
 
+        if (search != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("search", search));
+        }
+
+        if (sort != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("sort", sort));
+        }
+
+        if (stats != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("stats", stats));
+        }
+
         final String[] localVarAccepts = {
             "application/json",
             "application/problem+json"
@@ -1255,17 +1650,20 @@ public class TopicsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call listTopicsValidateBeforeCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
-        return listTopicsCall(prefix, limit, pageToken, _callback);
+    private okhttp3.Call listTopicsValidateBeforeCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String search, @javax.annotation.Nullable String sort, @javax.annotation.Nullable String stats, final ApiCallback _callback) throws ApiException {
+        return listTopicsCall(prefix, limit, pageToken, search, sort, stats, _callback);
 
     }
 
     /**
-     * List topics, sorted by name
-     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+     * List topics
+     * Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param search List only names that contain this text, in any case. (optional)
+     * @param sort &#x60;activity&#x60; (the records of the last 15 minutes), &#x60;records&#x60; and &#x60;size&#x60; put the largest first. These values change, so a topic can appear on two pages or on none. (optional, default to name)
+     * @param stats &#x60;true&#x60; adds &#x60;stats&#x60; to each topic, and &#x60;totals&#x60; to the page. (optional, default to false)
      * @return TopicList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -1280,17 +1678,20 @@ public class TopicsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public TopicList listTopics(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        ApiResponse<TopicList> localVarResp = listTopicsWithHttpInfo(prefix, limit, pageToken);
+    public TopicList listTopics(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String search, @javax.annotation.Nullable String sort, @javax.annotation.Nullable String stats) throws ApiException {
+        ApiResponse<TopicList> localVarResp = listTopicsWithHttpInfo(prefix, limit, pageToken, search, sort, stats);
         return localVarResp.getData();
     }
 
     /**
-     * List topics, sorted by name
-     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+     * List topics
+     * Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param search List only names that contain this text, in any case. (optional)
+     * @param sort &#x60;activity&#x60; (the records of the last 15 minutes), &#x60;records&#x60; and &#x60;size&#x60; put the largest first. These values change, so a topic can appear on two pages or on none. (optional, default to name)
+     * @param stats &#x60;true&#x60; adds &#x60;stats&#x60; to each topic, and &#x60;totals&#x60; to the page. (optional, default to false)
      * @return ApiResponse&lt;TopicList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -1305,18 +1706,21 @@ public class TopicsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<TopicList> listTopicsWithHttpInfo(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        okhttp3.Call localVarCall = listTopicsValidateBeforeCall(prefix, limit, pageToken, null);
+    public ApiResponse<TopicList> listTopicsWithHttpInfo(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String search, @javax.annotation.Nullable String sort, @javax.annotation.Nullable String stats) throws ApiException {
+        okhttp3.Call localVarCall = listTopicsValidateBeforeCall(prefix, limit, pageToken, search, sort, stats, null);
         Type localVarReturnType = new TypeToken<TopicList>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
-     * List topics, sorted by name (asynchronously)
-     * Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
+     * List topics (asynchronously)
+     * Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param search List only names that contain this text, in any case. (optional)
+     * @param sort &#x60;activity&#x60; (the records of the last 15 minutes), &#x60;records&#x60; and &#x60;size&#x60; put the largest first. These values change, so a topic can appear on two pages or on none. (optional, default to name)
+     * @param stats &#x60;true&#x60; adds &#x60;stats&#x60; to each topic, and &#x60;totals&#x60; to the page. (optional, default to false)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -1332,9 +1736,9 @@ public class TopicsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listTopicsAsync(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<TopicList> _callback) throws ApiException {
+    public okhttp3.Call listTopicsAsync(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String search, @javax.annotation.Nullable String sort, @javax.annotation.Nullable String stats, final ApiCallback<TopicList> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = listTopicsValidateBeforeCall(prefix, limit, pageToken, _callback);
+        okhttp3.Call localVarCall = listTopicsValidateBeforeCall(prefix, limit, pageToken, search, sort, stats, _callback);
         Type localVarReturnType = new TypeToken<TopicList>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.BrokerLag;
+import dev.synod.client.generated.model.StageLatencies;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -223,6 +224,21 @@ public class Broker {
   @SerializedName(SERIALIZED_NAME_DISK_FREE_BYTES)
   @javax.annotation.Nullable
   private Long diskFreeBytes;
+
+  public static final String SERIALIZED_NAME_DISK_SIZE_BYTES = "diskSizeBytes";
+  @SerializedName(SERIALIZED_NAME_DISK_SIZE_BYTES)
+  @javax.annotation.Nullable
+  private Long diskSizeBytes;
+
+  public static final String SERIALIZED_NAME_RECORDS_PER_SECOND = "recordsPerSecond";
+  @SerializedName(SERIALIZED_NAME_RECORDS_PER_SECOND)
+  @javax.annotation.Nullable
+  private Double recordsPerSecond;
+
+  public static final String SERIALIZED_NAME_LATENCY = "latency";
+  @SerializedName(SERIALIZED_NAME_LATENCY)
+  @javax.annotation.Nullable
+  private StageLatencies latency;
 
   /**
    * Whether the broker’s disk accepts writes. Omitted for a dead broker.
@@ -514,7 +530,7 @@ public class Broker {
   }
 
   /**
-   * Reported only for the responding broker.
+   * Free space on the disk of the data folder.
    * minimum: 0
    * maximum: 9007199254740991
    * @return diskFreeBytes
@@ -526,6 +542,66 @@ public class Broker {
 
   public void setDiskFreeBytes(@javax.annotation.Nullable Long diskFreeBytes) {
     this.diskFreeBytes = diskFreeBytes;
+  }
+
+
+  public Broker diskSizeBytes(@javax.annotation.Nullable Long diskSizeBytes) {
+    this.diskSizeBytes = diskSizeBytes;
+    return this;
+  }
+
+  /**
+   * The size of that disk.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return diskSizeBytes
+   */
+  @javax.annotation.Nullable
+  public Long getDiskSizeBytes() {
+    return diskSizeBytes;
+  }
+
+  public void setDiskSizeBytes(@javax.annotation.Nullable Long diskSizeBytes) {
+    this.diskSizeBytes = diskSizeBytes;
+  }
+
+
+  public Broker recordsPerSecond(@javax.annotation.Nullable Double recordsPerSecond) {
+    this.recordsPerSecond = recordsPerSecond;
+    return this;
+  }
+
+  /**
+   * Records stored per second, over the last 5 to 10 seconds.
+   * minimum: 0
+   * @return recordsPerSecond
+   */
+  @javax.annotation.Nullable
+  public Double getRecordsPerSecond() {
+    return recordsPerSecond;
+  }
+
+  public void setRecordsPerSecond(@javax.annotation.Nullable Double recordsPerSecond) {
+    this.recordsPerSecond = recordsPerSecond;
+  }
+
+
+  public Broker latency(@javax.annotation.Nullable StageLatencies latency) {
+    this.latency = latency;
+    return this;
+  }
+
+  /**
+   * Get latency
+   * @return latency
+   */
+  @javax.annotation.Nullable
+  public StageLatencies getLatency() {
+    return latency;
+  }
+
+  public void setLatency(@javax.annotation.Nullable StageLatencies latency) {
+    this.latency = latency;
   }
 
 
@@ -633,6 +709,9 @@ public class Broker {
         Objects.equals(this.leaderCount, broker.leaderCount) &&
         Objects.equals(this.replicaCount, broker.replicaCount) &&
         Objects.equals(this.diskFreeBytes, broker.diskFreeBytes) &&
+        Objects.equals(this.diskSizeBytes, broker.diskSizeBytes) &&
+        Objects.equals(this.recordsPerSecond, broker.recordsPerSecond) &&
+        Objects.equals(this.latency, broker.latency) &&
         Objects.equals(this.disk, broker.disk) &&
         Objects.equals(this.lag, broker.lag)&&
         Objects.equals(this.additionalProperties, broker.additionalProperties);
@@ -640,7 +719,7 @@ public class Broker {
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, url, state, reason, pendingStore, membership, version, featureLevelMax, failureDomain, leaderCount, replicaCount, diskFreeBytes, disk, lag, additionalProperties);
+    return Objects.hash(id, url, state, reason, pendingStore, membership, version, featureLevelMax, failureDomain, leaderCount, replicaCount, diskFreeBytes, diskSizeBytes, recordsPerSecond, latency, disk, lag, additionalProperties);
   }
 
   @Override
@@ -659,6 +738,9 @@ public class Broker {
     sb.append("    leaderCount: ").append(toIndentedString(leaderCount)).append("\n");
     sb.append("    replicaCount: ").append(toIndentedString(replicaCount)).append("\n");
     sb.append("    diskFreeBytes: ").append(toIndentedString(diskFreeBytes)).append("\n");
+    sb.append("    diskSizeBytes: ").append(toIndentedString(diskSizeBytes)).append("\n");
+    sb.append("    recordsPerSecond: ").append(toIndentedString(recordsPerSecond)).append("\n");
+    sb.append("    latency: ").append(toIndentedString(latency)).append("\n");
     sb.append("    disk: ").append(toIndentedString(disk)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
@@ -680,7 +762,7 @@ public class Broker {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "url", "state", "reason", "pendingStore", "membership", "version", "featureLevelMax", "failureDomain", "leaderCount", "replicaCount", "diskFreeBytes", "disk", "lag"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "url", "state", "reason", "pendingStore", "membership", "version", "featureLevelMax", "failureDomain", "leaderCount", "replicaCount", "diskFreeBytes", "diskSizeBytes", "recordsPerSecond", "latency", "disk", "lag"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "url", "state", "membership", "version", "featureLevelMax", "failureDomain", "leaderCount", "replicaCount"));
@@ -733,6 +815,10 @@ public class Broker {
       }
       if (!jsonObj.get("failureDomain").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `failureDomain` to be a primitive type in the JSON string but got `%s`", jsonObj.get("failureDomain").toString()));
+      }
+      // validate the optional field `latency`
+      if (jsonObj.get("latency") != null && !jsonObj.get("latency").isJsonNull()) {
+        StageLatencies.validateJsonElement(jsonObj.get("latency"));
       }
       if ((jsonObj.get("disk") != null && !jsonObj.get("disk").isJsonNull()) && !jsonObj.get("disk").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `disk` to be a primitive type in the JSON string but got `%s`", jsonObj.get("disk").toString()));

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -19,6 +19,7 @@ import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.synod.client.generated.model.ClusterDev;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -92,6 +93,11 @@ public class Cluster {
   @SerializedName(SERIALIZED_NAME_FENCED_BROKERS)
   @javax.annotation.Nonnull
   private List<String> fencedBrokers = new ArrayList<>();
+
+  public static final String SERIALIZED_NAME_DEV = "dev";
+  @SerializedName(SERIALIZED_NAME_DEV)
+  @javax.annotation.Nullable
+  private ClusterDev dev;
 
   public Cluster() {
   }
@@ -261,6 +267,25 @@ public class Cluster {
     this.fencedBrokers = fencedBrokers;
   }
 
+
+  public Cluster dev(@javax.annotation.Nullable ClusterDev dev) {
+    this.dev = dev;
+    return this;
+  }
+
+  /**
+   * Get dev
+   * @return dev
+   */
+  @javax.annotation.Nullable
+  public ClusterDev getDev() {
+    return dev;
+  }
+
+  public void setDev(@javax.annotation.Nullable ClusterDev dev) {
+    this.dev = dev;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -323,13 +348,14 @@ public class Cluster {
         Objects.equals(this.featureLevel, cluster.featureLevel) &&
         Objects.equals(this.brokerCount, cluster.brokerCount) &&
         Objects.equals(this.aliveCount, cluster.aliveCount) &&
-        Objects.equals(this.fencedBrokers, cluster.fencedBrokers)&&
+        Objects.equals(this.fencedBrokers, cluster.fencedBrokers) &&
+        Objects.equals(this.dev, cluster.dev)&&
         Objects.equals(this.additionalProperties, cluster.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, controller, broker, version, featureLevel, brokerCount, aliveCount, fencedBrokers, additionalProperties);
+    return Objects.hash(id, controller, broker, version, featureLevel, brokerCount, aliveCount, fencedBrokers, dev, additionalProperties);
   }
 
   @Override
@@ -344,6 +370,7 @@ public class Cluster {
     sb.append("    brokerCount: ").append(toIndentedString(brokerCount)).append("\n");
     sb.append("    aliveCount: ").append(toIndentedString(aliveCount)).append("\n");
     sb.append("    fencedBrokers: ").append(toIndentedString(fencedBrokers)).append("\n");
+    sb.append("    dev: ").append(toIndentedString(dev)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -363,7 +390,7 @@ public class Cluster {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "controller", "broker", "version", "featureLevel", "brokerCount", "aliveCount", "fencedBrokers"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "controller", "broker", "version", "featureLevel", "brokerCount", "aliveCount", "fencedBrokers", "dev"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "broker", "version", "brokerCount", "aliveCount", "fencedBrokers"));
@@ -406,6 +433,10 @@ public class Cluster {
         throw new IllegalArgumentException("Expected the field `linkedContent` to be an array in the JSON string but got `null`");
       } else if (!jsonObj.get("fencedBrokers").isJsonArray()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `fencedBrokers` to be an array in the JSON string but got `%s`", jsonObj.get("fencedBrokers").toString()));
+      }
+      // validate the optional field `dev`
+      if (jsonObj.get("dev") != null && !jsonObj.get("dev").isJsonNull()) {
+        ClusterDev.validateJsonElement(jsonObj.get("dev"));
       }
   }
 

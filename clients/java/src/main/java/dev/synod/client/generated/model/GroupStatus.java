@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -23,6 +23,7 @@ import dev.synod.client.generated.model.GroupConfig;
 import dev.synod.client.generated.model.GroupMember;
 import dev.synod.client.generated.model.GroupMode;
 import dev.synod.client.generated.model.GroupPartition;
+import dev.synod.client.generated.model.GroupRates;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -103,25 +104,20 @@ public class GroupStatus {
   @javax.annotation.Nonnull
   private Long parked;
 
-  public static final String SERIALIZED_NAME_USED_AT = "usedAt";
-  @SerializedName(SERIALIZED_NAME_USED_AT)
+  public static final String SERIALIZED_NAME_UNKNOWN_PARTITIONS = "unknownPartitions";
+  @SerializedName(SERIALIZED_NAME_UNKNOWN_PARTITIONS)
   @javax.annotation.Nonnull
-  private OffsetDateTime usedAt;
+  private Long unknownPartitions;
 
-  public static final String SERIALIZED_NAME_COORDINATOR = "coordinator";
-  @SerializedName(SERIALIZED_NAME_COORDINATOR)
+  public static final String SERIALIZED_NAME_STUCK_PARTITIONS = "stuckPartitions";
+  @SerializedName(SERIALIZED_NAME_STUCK_PARTITIONS)
   @javax.annotation.Nonnull
-  private String coordinator;
+  private Long stuckPartitions;
 
-  public static final String SERIALIZED_NAME_OPEN = "open";
-  @SerializedName(SERIALIZED_NAME_OPEN)
+  public static final String SERIALIZED_NAME_FETCHES = "fetches";
+  @SerializedName(SERIALIZED_NAME_FETCHES)
   @javax.annotation.Nonnull
-  private Long open;
-
-  public static final String SERIALIZED_NAME_LOST = "lost";
-  @SerializedName(SERIALIZED_NAME_LOST)
-  @javax.annotation.Nonnull
-  private Long lost;
+  private Long fetches;
 
   /**
    * Present while too many records are open to start new ones. Names the state of most of them. &#x60;key&#x60;: they wait for a busy key. &#x60;shard&#x60;: the groups that are stored together have reached their shared limit.
@@ -187,6 +183,31 @@ public class GroupStatus {
   @SerializedName(SERIALIZED_NAME_BLOCKED_BY)
   @javax.annotation.Nullable
   private BlockedByEnum blockedBy;
+
+  public static final String SERIALIZED_NAME_RATES = "rates";
+  @SerializedName(SERIALIZED_NAME_RATES)
+  @javax.annotation.Nullable
+  private GroupRates rates;
+
+  public static final String SERIALIZED_NAME_USED_AT = "usedAt";
+  @SerializedName(SERIALIZED_NAME_USED_AT)
+  @javax.annotation.Nonnull
+  private OffsetDateTime usedAt;
+
+  public static final String SERIALIZED_NAME_COORDINATOR = "coordinator";
+  @SerializedName(SERIALIZED_NAME_COORDINATOR)
+  @javax.annotation.Nonnull
+  private String coordinator;
+
+  public static final String SERIALIZED_NAME_OPEN = "open";
+  @SerializedName(SERIALIZED_NAME_OPEN)
+  @javax.annotation.Nonnull
+  private Long open;
+
+  public static final String SERIALIZED_NAME_LOST = "lost";
+  @SerializedName(SERIALIZED_NAME_LOST)
+  @javax.annotation.Nonnull
+  private Long lost;
 
   public static final String SERIALIZED_NAME_MEMBERS = "members";
   @SerializedName(SERIALIZED_NAME_MEMBERS)
@@ -378,6 +399,107 @@ public class GroupStatus {
   }
 
 
+  public GroupStatus unknownPartitions(@javax.annotation.Nonnull Long unknownPartitions) {
+    this.unknownPartitions = unknownPartitions;
+    return this;
+  }
+
+  /**
+   * Partitions that &#x60;lag&#x60; omits, because none of their replicas responded.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return unknownPartitions
+   */
+  @javax.annotation.Nonnull
+  public Long getUnknownPartitions() {
+    return unknownPartitions;
+  }
+
+  public void setUnknownPartitions(@javax.annotation.Nonnull Long unknownPartitions) {
+    this.unknownPartitions = unknownPartitions;
+  }
+
+
+  public GroupStatus stuckPartitions(@javax.annotation.Nonnull Long stuckPartitions) {
+    this.stuckPartitions = stuckPartitions;
+    return this;
+  }
+
+  /**
+   * Ordered partitions that wait for a failing record.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return stuckPartitions
+   */
+  @javax.annotation.Nonnull
+  public Long getStuckPartitions() {
+    return stuckPartitions;
+  }
+
+  public void setStuckPartitions(@javax.annotation.Nonnull Long stuckPartitions) {
+    this.stuckPartitions = stuckPartitions;
+  }
+
+
+  public GroupStatus fetches(@javax.annotation.Nonnull Long fetches) {
+    this.fetches = fetches;
+    return this;
+  }
+
+  /**
+   * Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return fetches
+   */
+  @javax.annotation.Nonnull
+  public Long getFetches() {
+    return fetches;
+  }
+
+  public void setFetches(@javax.annotation.Nonnull Long fetches) {
+    this.fetches = fetches;
+  }
+
+
+  public GroupStatus blockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
+    this.blockedBy = blockedBy;
+    return this;
+  }
+
+  /**
+   * Present while too many records are open to start new ones. Names the state of most of them. &#x60;key&#x60;: they wait for a busy key. &#x60;shard&#x60;: the groups that are stored together have reached their shared limit.
+   * @return blockedBy
+   */
+  @javax.annotation.Nullable
+  public BlockedByEnum getBlockedBy() {
+    return blockedBy;
+  }
+
+  public void setBlockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
+    this.blockedBy = blockedBy;
+  }
+
+
+  public GroupStatus rates(@javax.annotation.Nullable GroupRates rates) {
+    this.rates = rates;
+    return this;
+  }
+
+  /**
+   * Get rates
+   * @return rates
+   */
+  @javax.annotation.Nullable
+  public GroupRates getRates() {
+    return rates;
+  }
+
+  public void setRates(@javax.annotation.Nullable GroupRates rates) {
+    this.rates = rates;
+  }
+
+
   public GroupStatus usedAt(@javax.annotation.Nonnull OffsetDateTime usedAt) {
     this.usedAt = usedAt;
     return this;
@@ -455,25 +577,6 @@ public class GroupStatus {
 
   public void setLost(@javax.annotation.Nonnull Long lost) {
     this.lost = lost;
-  }
-
-
-  public GroupStatus blockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
-    this.blockedBy = blockedBy;
-    return this;
-  }
-
-  /**
-   * Present while too many records are open to start new ones. Names the state of most of them. &#x60;key&#x60;: they wait for a busy key. &#x60;shard&#x60;: the groups that are stored together have reached their shared limit.
-   * @return blockedBy
-   */
-  @javax.annotation.Nullable
-  public BlockedByEnum getBlockedBy() {
-    return blockedBy;
-  }
-
-  public void setBlockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
-    this.blockedBy = blockedBy;
   }
 
 
@@ -594,11 +697,15 @@ public class GroupStatus {
         Objects.equals(this.lag, groupStatus.lag) &&
         Objects.equals(this.lagMs, groupStatus.lagMs) &&
         Objects.equals(this.parked, groupStatus.parked) &&
+        Objects.equals(this.unknownPartitions, groupStatus.unknownPartitions) &&
+        Objects.equals(this.stuckPartitions, groupStatus.stuckPartitions) &&
+        Objects.equals(this.fetches, groupStatus.fetches) &&
+        Objects.equals(this.blockedBy, groupStatus.blockedBy) &&
+        Objects.equals(this.rates, groupStatus.rates) &&
         Objects.equals(this.usedAt, groupStatus.usedAt) &&
         Objects.equals(this.coordinator, groupStatus.coordinator) &&
         Objects.equals(this.open, groupStatus.open) &&
         Objects.equals(this.lost, groupStatus.lost) &&
-        Objects.equals(this.blockedBy, groupStatus.blockedBy) &&
         Objects.equals(this.members, groupStatus.members) &&
         Objects.equals(this.partitions, groupStatus.partitions)&&
         Objects.equals(this.additionalProperties, groupStatus.additionalProperties);
@@ -606,7 +713,7 @@ public class GroupStatus {
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, topic, mode, paused, id, config, lag, lagMs, parked, usedAt, coordinator, open, lost, blockedBy, members, partitions, additionalProperties);
+    return Objects.hash(name, topic, mode, paused, id, config, lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, coordinator, open, lost, members, partitions, additionalProperties);
   }
 
   @Override
@@ -622,11 +729,15 @@ public class GroupStatus {
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    lagMs: ").append(toIndentedString(lagMs)).append("\n");
     sb.append("    parked: ").append(toIndentedString(parked)).append("\n");
+    sb.append("    unknownPartitions: ").append(toIndentedString(unknownPartitions)).append("\n");
+    sb.append("    stuckPartitions: ").append(toIndentedString(stuckPartitions)).append("\n");
+    sb.append("    fetches: ").append(toIndentedString(fetches)).append("\n");
+    sb.append("    blockedBy: ").append(toIndentedString(blockedBy)).append("\n");
+    sb.append("    rates: ").append(toIndentedString(rates)).append("\n");
     sb.append("    usedAt: ").append(toIndentedString(usedAt)).append("\n");
     sb.append("    coordinator: ").append(toIndentedString(coordinator)).append("\n");
     sb.append("    open: ").append(toIndentedString(open)).append("\n");
     sb.append("    lost: ").append(toIndentedString(lost)).append("\n");
-    sb.append("    blockedBy: ").append(toIndentedString(blockedBy)).append("\n");
     sb.append("    members: ").append(toIndentedString(members)).append("\n");
     sb.append("    partitions: ").append(toIndentedString(partitions)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
@@ -648,10 +759,10 @@ public class GroupStatus {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "usedAt", "coordinator", "open", "lost", "blockedBy", "members", "partitions"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
   }
 
   /**
@@ -687,15 +798,19 @@ public class GroupStatus {
       }
       // validate the required field `config`
       GroupConfig.validateJsonElement(jsonObj.get("config"));
-      if (!jsonObj.get("coordinator").isJsonPrimitive()) {
-        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `coordinator` to be a primitive type in the JSON string but got `%s`", jsonObj.get("coordinator").toString()));
-      }
       if ((jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) && !jsonObj.get("blockedBy").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `blockedBy` to be a primitive type in the JSON string but got `%s`", jsonObj.get("blockedBy").toString()));
       }
       // validate the optional field `blockedBy`
       if (jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) {
         BlockedByEnum.validateJsonElement(jsonObj.get("blockedBy"));
+      }
+      // validate the optional field `rates`
+      if (jsonObj.get("rates") != null && !jsonObj.get("rates").isJsonNull()) {
+        GroupRates.validateJsonElement(jsonObj.get("rates"));
+      }
+      if (!jsonObj.get("coordinator").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `coordinator` to be a primitive type in the JSON string but got `%s`", jsonObj.get("coordinator").toString()));
       }
       if (jsonObj.get("members") != null) {
         if (!jsonObj.get("members").isJsonArray()) {

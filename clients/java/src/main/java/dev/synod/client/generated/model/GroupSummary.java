@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.GroupMode;
+import dev.synod.client.generated.model.GroupRates;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
@@ -92,6 +93,91 @@ public class GroupSummary {
   @SerializedName(SERIALIZED_NAME_PARKED)
   @javax.annotation.Nonnull
   private Long parked;
+
+  public static final String SERIALIZED_NAME_UNKNOWN_PARTITIONS = "unknownPartitions";
+  @SerializedName(SERIALIZED_NAME_UNKNOWN_PARTITIONS)
+  @javax.annotation.Nonnull
+  private Long unknownPartitions;
+
+  public static final String SERIALIZED_NAME_STUCK_PARTITIONS = "stuckPartitions";
+  @SerializedName(SERIALIZED_NAME_STUCK_PARTITIONS)
+  @javax.annotation.Nonnull
+  private Long stuckPartitions;
+
+  public static final String SERIALIZED_NAME_FETCHES = "fetches";
+  @SerializedName(SERIALIZED_NAME_FETCHES)
+  @javax.annotation.Nonnull
+  private Long fetches;
+
+  /**
+   * Present while too many records are open to start new ones. Names the state of most of them. &#x60;key&#x60;: they wait for a busy key. &#x60;shard&#x60;: the groups that are stored together have reached their shared limit.
+   */
+  @JsonAdapter(BlockedByEnum.Adapter.class)
+  public enum BlockedByEnum {
+    LEASED("leased"),
+    
+    WAITING("waiting"),
+    
+    PARKED("parked"),
+    
+    KEY("key"),
+    
+    SHARD("shard"),
+    
+    UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
+
+    private String value;
+
+    BlockedByEnum(String value) {
+      this.value = value;
+    }
+
+    public String getValue() {
+      return value;
+    }
+
+    @Override
+    public String toString() {
+      return String.valueOf(value);
+    }
+
+    public static BlockedByEnum fromValue(String value) {
+      for (BlockedByEnum b : BlockedByEnum.values()) {
+        if (b.value.equals(value)) {
+          return b;
+        }
+      }
+      return UNKNOWN_DEFAULT_OPEN_API;
+    }
+
+    public static class Adapter extends TypeAdapter<BlockedByEnum> {
+      @Override
+      public void write(final JsonWriter jsonWriter, final BlockedByEnum enumeration) throws IOException {
+        jsonWriter.value(enumeration.getValue());
+      }
+
+      @Override
+      public BlockedByEnum read(final JsonReader jsonReader) throws IOException {
+        String value =  jsonReader.nextString();
+        return BlockedByEnum.fromValue(value);
+      }
+    }
+
+    public static void validateJsonElement(JsonElement jsonElement) throws IOException {
+      String value = jsonElement.getAsString();
+      BlockedByEnum.fromValue(value);
+    }
+  }
+
+  public static final String SERIALIZED_NAME_BLOCKED_BY = "blockedBy";
+  @SerializedName(SERIALIZED_NAME_BLOCKED_BY)
+  @javax.annotation.Nullable
+  private BlockedByEnum blockedBy;
+
+  public static final String SERIALIZED_NAME_RATES = "rates";
+  @SerializedName(SERIALIZED_NAME_RATES)
+  @javax.annotation.Nullable
+  private GroupRates rates;
 
   public static final String SERIALIZED_NAME_USED_AT = "usedAt";
   @SerializedName(SERIALIZED_NAME_USED_AT)
@@ -261,6 +347,107 @@ public class GroupSummary {
   }
 
 
+  public GroupSummary unknownPartitions(@javax.annotation.Nonnull Long unknownPartitions) {
+    this.unknownPartitions = unknownPartitions;
+    return this;
+  }
+
+  /**
+   * Partitions that &#x60;lag&#x60; omits, because none of their replicas responded.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return unknownPartitions
+   */
+  @javax.annotation.Nonnull
+  public Long getUnknownPartitions() {
+    return unknownPartitions;
+  }
+
+  public void setUnknownPartitions(@javax.annotation.Nonnull Long unknownPartitions) {
+    this.unknownPartitions = unknownPartitions;
+  }
+
+
+  public GroupSummary stuckPartitions(@javax.annotation.Nonnull Long stuckPartitions) {
+    this.stuckPartitions = stuckPartitions;
+    return this;
+  }
+
+  /**
+   * Ordered partitions that wait for a failing record.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return stuckPartitions
+   */
+  @javax.annotation.Nonnull
+  public Long getStuckPartitions() {
+    return stuckPartitions;
+  }
+
+  public void setStuckPartitions(@javax.annotation.Nonnull Long stuckPartitions) {
+    this.stuckPartitions = stuckPartitions;
+  }
+
+
+  public GroupSummary fetches(@javax.annotation.Nonnull Long fetches) {
+    this.fetches = fetches;
+    return this;
+  }
+
+  /**
+   * Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return fetches
+   */
+  @javax.annotation.Nonnull
+  public Long getFetches() {
+    return fetches;
+  }
+
+  public void setFetches(@javax.annotation.Nonnull Long fetches) {
+    this.fetches = fetches;
+  }
+
+
+  public GroupSummary blockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
+    this.blockedBy = blockedBy;
+    return this;
+  }
+
+  /**
+   * Present while too many records are open to start new ones. Names the state of most of them. &#x60;key&#x60;: they wait for a busy key. &#x60;shard&#x60;: the groups that are stored together have reached their shared limit.
+   * @return blockedBy
+   */
+  @javax.annotation.Nullable
+  public BlockedByEnum getBlockedBy() {
+    return blockedBy;
+  }
+
+  public void setBlockedBy(@javax.annotation.Nullable BlockedByEnum blockedBy) {
+    this.blockedBy = blockedBy;
+  }
+
+
+  public GroupSummary rates(@javax.annotation.Nullable GroupRates rates) {
+    this.rates = rates;
+    return this;
+  }
+
+  /**
+   * Get rates
+   * @return rates
+   */
+  @javax.annotation.Nullable
+  public GroupRates getRates() {
+    return rates;
+  }
+
+  public void setRates(@javax.annotation.Nullable GroupRates rates) {
+    this.rates = rates;
+  }
+
+
   public GroupSummary usedAt(@javax.annotation.Nonnull OffsetDateTime usedAt) {
     this.usedAt = usedAt;
     return this;
@@ -342,13 +529,18 @@ public class GroupSummary {
         Objects.equals(this.lag, groupSummary.lag) &&
         Objects.equals(this.lagMs, groupSummary.lagMs) &&
         Objects.equals(this.parked, groupSummary.parked) &&
+        Objects.equals(this.unknownPartitions, groupSummary.unknownPartitions) &&
+        Objects.equals(this.stuckPartitions, groupSummary.stuckPartitions) &&
+        Objects.equals(this.fetches, groupSummary.fetches) &&
+        Objects.equals(this.blockedBy, groupSummary.blockedBy) &&
+        Objects.equals(this.rates, groupSummary.rates) &&
         Objects.equals(this.usedAt, groupSummary.usedAt)&&
         Objects.equals(this.additionalProperties, groupSummary.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, topic, mode, paused, members, lag, lagMs, parked, usedAt, additionalProperties);
+    return Objects.hash(name, topic, mode, paused, members, lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, additionalProperties);
   }
 
   @Override
@@ -363,6 +555,11 @@ public class GroupSummary {
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    lagMs: ").append(toIndentedString(lagMs)).append("\n");
     sb.append("    parked: ").append(toIndentedString(parked)).append("\n");
+    sb.append("    unknownPartitions: ").append(toIndentedString(unknownPartitions)).append("\n");
+    sb.append("    stuckPartitions: ").append(toIndentedString(stuckPartitions)).append("\n");
+    sb.append("    fetches: ").append(toIndentedString(fetches)).append("\n");
+    sb.append("    blockedBy: ").append(toIndentedString(blockedBy)).append("\n");
+    sb.append("    rates: ").append(toIndentedString(rates)).append("\n");
     sb.append("    usedAt: ").append(toIndentedString(usedAt)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -383,10 +580,10 @@ public class GroupSummary {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "usedAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "usedAt"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt"));
   }
 
   /**
@@ -417,6 +614,17 @@ public class GroupSummary {
       }
       // validate the required field `mode`
       GroupMode.validateJsonElement(jsonObj.get("mode"));
+      if ((jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) && !jsonObj.get("blockedBy").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `blockedBy` to be a primitive type in the JSON string but got `%s`", jsonObj.get("blockedBy").toString()));
+      }
+      // validate the optional field `blockedBy`
+      if (jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) {
+        BlockedByEnum.validateJsonElement(jsonObj.get("blockedBy"));
+      }
+      // validate the optional field `rates`
+      if (jsonObj.get("rates") != null && !jsonObj.get("rates").isJsonNull()) {
+        GroupRates.validateJsonElement(jsonObj.get("rates"));
+      }
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {

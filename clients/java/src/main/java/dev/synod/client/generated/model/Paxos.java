@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -19,7 +19,9 @@ import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.synod.client.generated.model.Leadership;
 import dev.synod.client.generated.model.Replica;
+import dev.synod.client.generated.model.SlotRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -171,6 +173,31 @@ public class Paxos {
   @SerializedName(SERIALIZED_NAME_REPLICAS)
   @javax.annotation.Nonnull
   private List<Replica> replicas = new ArrayList<>();
+
+  public static final String SERIALIZED_NAME_VOTERS = "voters";
+  @SerializedName(SERIALIZED_NAME_VOTERS)
+  @javax.annotation.Nonnull
+  private List<String> voters = new ArrayList<>();
+
+  public static final String SERIALIZED_NAME_MAX_LAG_MS = "maxLagMs";
+  @SerializedName(SERIALIZED_NAME_MAX_LAG_MS)
+  @javax.annotation.Nonnull
+  private Long maxLagMs;
+
+  public static final String SERIALIZED_NAME_MAX_LAG_SLOTS = "maxLagSlots";
+  @SerializedName(SERIALIZED_NAME_MAX_LAG_SLOTS)
+  @javax.annotation.Nonnull
+  private Long maxLagSlots;
+
+  public static final String SERIALIZED_NAME_LEADERSHIPS = "leaderships";
+  @SerializedName(SERIALIZED_NAME_LEADERSHIPS)
+  @javax.annotation.Nonnull
+  private List<Leadership> leaderships = new ArrayList<>();
+
+  public static final String SERIALIZED_NAME_LOG_END = "logEnd";
+  @SerializedName(SERIALIZED_NAME_LOG_END)
+  @javax.annotation.Nonnull
+  private List<SlotRun> logEnd = new ArrayList<>();
 
   public Paxos() {
   }
@@ -418,6 +445,129 @@ public class Paxos {
     this.replicas = replicas;
   }
 
+
+  public Paxos voters(@javax.annotation.Nonnull List<String> voters) {
+    this.voters = voters;
+    return this;
+  }
+
+  public Paxos addVotersItem(String votersItem) {
+    if (this.voters == null) {
+      this.voters = new ArrayList<>();
+    }
+    this.voters.add(votersItem);
+    return this;
+  }
+
+  /**
+   * A majority of them decides.
+   * @return voters
+   */
+  @javax.annotation.Nonnull
+  public List<String> getVoters() {
+    return voters;
+  }
+
+  public void setVoters(@javax.annotation.Nonnull List<String> voters) {
+    this.voters = voters;
+  }
+
+
+  public Paxos maxLagMs(@javax.annotation.Nonnull Long maxLagMs) {
+    this.maxLagMs = maxLagMs;
+    return this;
+  }
+
+  /**
+   * A replica that lags by more milliseconds is not in sync.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return maxLagMs
+   */
+  @javax.annotation.Nonnull
+  public Long getMaxLagMs() {
+    return maxLagMs;
+  }
+
+  public void setMaxLagMs(@javax.annotation.Nonnull Long maxLagMs) {
+    this.maxLagMs = maxLagMs;
+  }
+
+
+  public Paxos maxLagSlots(@javax.annotation.Nonnull Long maxLagSlots) {
+    this.maxLagSlots = maxLagSlots;
+    return this;
+  }
+
+  /**
+   * A replica that lags by more slots is not in sync.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return maxLagSlots
+   */
+  @javax.annotation.Nonnull
+  public Long getMaxLagSlots() {
+    return maxLagSlots;
+  }
+
+  public void setMaxLagSlots(@javax.annotation.Nonnull Long maxLagSlots) {
+    this.maxLagSlots = maxLagSlots;
+  }
+
+
+  public Paxos leaderships(@javax.annotation.Nonnull List<Leadership> leaderships) {
+    this.leaderships = leaderships;
+    return this;
+  }
+
+  public Paxos addLeadershipsItem(Leadership leadershipsItem) {
+    if (this.leaderships == null) {
+      this.leaderships = new ArrayList<>();
+    }
+    this.leaderships.add(leadershipsItem);
+    return this;
+  }
+
+  /**
+   * The last 16 elections that running brokers have seen, newest first.
+   * @return leaderships
+   */
+  @javax.annotation.Nonnull
+  public List<Leadership> getLeaderships() {
+    return leaderships;
+  }
+
+  public void setLeaderships(@javax.annotation.Nonnull List<Leadership> leaderships) {
+    this.leaderships = leaderships;
+  }
+
+
+  public Paxos logEnd(@javax.annotation.Nonnull List<SlotRun> logEnd) {
+    this.logEnd = logEnd;
+    return this;
+  }
+
+  public Paxos addLogEndItem(SlotRun logEndItem) {
+    if (this.logEnd == null) {
+      this.logEnd = new ArrayList<>();
+    }
+    this.logEnd.add(logEndItem);
+    return this;
+  }
+
+  /**
+   * The proposers of the last 64 chosen slots, oldest first. It omits slots that are older than all running brokers.
+   * @return logEnd
+   */
+  @javax.annotation.Nonnull
+  public List<SlotRun> getLogEnd() {
+    return logEnd;
+  }
+
+  public void setLogEnd(@javax.annotation.Nonnull List<SlotRun> logEnd) {
+    this.logEnd = logEnd;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -484,13 +634,18 @@ public class Paxos {
         Objects.equals(this.acceptedSlot, paxos.acceptedSlot) &&
         Objects.equals(this.chosen, paxos.chosen) &&
         Objects.equals(this.highWatermark, paxos.highWatermark) &&
-        Objects.equals(this.replicas, paxos.replicas)&&
+        Objects.equals(this.replicas, paxos.replicas) &&
+        Objects.equals(this.voters, paxos.voters) &&
+        Objects.equals(this.maxLagMs, paxos.maxLagMs) &&
+        Objects.equals(this.maxLagSlots, paxos.maxLagSlots) &&
+        Objects.equals(this.leaderships, paxos.leaderships) &&
+        Objects.equals(this.logEnd, paxos.logEnd)&&
         Objects.equals(this.additionalProperties, paxos.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, answeredBy, ballot, leader, role, promised, accepted, acceptedSlot, chosen, highWatermark, replicas, additionalProperties);
+    return Objects.hash(topic, partition, answeredBy, ballot, leader, role, promised, accepted, acceptedSlot, chosen, highWatermark, replicas, voters, maxLagMs, maxLagSlots, leaderships, logEnd, additionalProperties);
   }
 
   @Override
@@ -509,6 +664,11 @@ public class Paxos {
     sb.append("    chosen: ").append(toIndentedString(chosen)).append("\n");
     sb.append("    highWatermark: ").append(toIndentedString(highWatermark)).append("\n");
     sb.append("    replicas: ").append(toIndentedString(replicas)).append("\n");
+    sb.append("    voters: ").append(toIndentedString(voters)).append("\n");
+    sb.append("    maxLagMs: ").append(toIndentedString(maxLagMs)).append("\n");
+    sb.append("    maxLagSlots: ").append(toIndentedString(maxLagSlots)).append("\n");
+    sb.append("    leaderships: ").append(toIndentedString(leaderships)).append("\n");
+    sb.append("    logEnd: ").append(toIndentedString(logEnd)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -528,10 +688,10 @@ public class Paxos {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "leader", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas"));
+    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "leader", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
   }
 
   /**
@@ -585,6 +745,32 @@ public class Paxos {
         // validate the required field `replicas` (array)
         for (int i = 0; i < jsonArrayreplicas.size(); i++) {
           Replica.validateJsonElement(jsonArrayreplicas.get(i));
+        }
+      }
+      // ensure the required json array is present
+      if (jsonObj.get("voters") == null) {
+        throw new IllegalArgumentException("Expected the field `linkedContent` to be an array in the JSON string but got `null`");
+      } else if (!jsonObj.get("voters").isJsonArray()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `voters` to be an array in the JSON string but got `%s`", jsonObj.get("voters").toString()));
+      }
+      if (jsonObj.get("leaderships") != null) {
+        if (!jsonObj.get("leaderships").isJsonArray()) {
+          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `leaderships` to be an array in the JSON string but got `%s`", jsonObj.get("leaderships").toString()));
+        }
+        JsonArray jsonArrayleaderships = jsonObj.getAsJsonArray("leaderships");
+        // validate the required field `leaderships` (array)
+        for (int i = 0; i < jsonArrayleaderships.size(); i++) {
+          Leadership.validateJsonElement(jsonArrayleaderships.get(i));
+        }
+      }
+      if (jsonObj.get("logEnd") != null) {
+        if (!jsonObj.get("logEnd").isJsonArray()) {
+          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `logEnd` to be an array in the JSON string but got `%s`", jsonObj.get("logEnd").toString()));
+        }
+        JsonArray jsonArraylogEnd = jsonObj.getAsJsonArray("logEnd");
+        // validate the required field `logEnd` (array)
+        for (int i = 0; i < jsonArraylogEnd.size(); i++) {
+          SlotRun.validateJsonElement(jsonArraylogEnd.get(i));
         }
       }
   }

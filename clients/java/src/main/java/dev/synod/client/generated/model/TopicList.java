@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.TopicSummary;
+import dev.synod.client.generated.model.TopicTotals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,6 +64,11 @@ public class TopicList {
   @SerializedName(SERIALIZED_NAME_NEXT_PAGE_TOKEN)
   @javax.annotation.Nullable
   private String nextPageToken;
+
+  public static final String SERIALIZED_NAME_TOTALS = "totals";
+  @SerializedName(SERIALIZED_NAME_TOTALS)
+  @javax.annotation.Nullable
+  private TopicTotals totals;
 
   public TopicList() {
   }
@@ -110,6 +116,25 @@ public class TopicList {
 
   public void setNextPageToken(@javax.annotation.Nullable String nextPageToken) {
     this.nextPageToken = nextPageToken;
+  }
+
+
+  public TopicList totals(@javax.annotation.Nullable TopicTotals totals) {
+    this.totals = totals;
+    return this;
+  }
+
+  /**
+   * Get totals
+   * @return totals
+   */
+  @javax.annotation.Nullable
+  public TopicTotals getTotals() {
+    return totals;
+  }
+
+  public void setTotals(@javax.annotation.Nullable TopicTotals totals) {
+    this.totals = totals;
   }
 
   /**
@@ -168,13 +193,14 @@ public class TopicList {
     }
     TopicList topicList = (TopicList) o;
     return Objects.equals(this.items, topicList.items) &&
-        Objects.equals(this.nextPageToken, topicList.nextPageToken)&&
+        Objects.equals(this.nextPageToken, topicList.nextPageToken) &&
+        Objects.equals(this.totals, topicList.totals)&&
         Objects.equals(this.additionalProperties, topicList.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(items, nextPageToken, additionalProperties);
+    return Objects.hash(items, nextPageToken, totals, additionalProperties);
   }
 
   @Override
@@ -183,6 +209,7 @@ public class TopicList {
     sb.append("class TopicList {\n");
     sb.append("    items: ").append(toIndentedString(items)).append("\n");
     sb.append("    nextPageToken: ").append(toIndentedString(nextPageToken)).append("\n");
+    sb.append("    totals: ").append(toIndentedString(totals)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -202,7 +229,7 @@ public class TopicList {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken"));
+    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken", "totals"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("items"));
@@ -240,6 +267,10 @@ public class TopicList {
       }
       if ((jsonObj.get("nextPageToken") != null && !jsonObj.get("nextPageToken").isJsonNull()) && !jsonObj.get("nextPageToken").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `nextPageToken` to be a primitive type in the JSON string but got `%s`", jsonObj.get("nextPageToken").toString()));
+      }
+      // validate the optional field `totals`
+      if (jsonObj.get("totals") != null && !jsonObj.get("totals").isJsonNull()) {
+        TopicTotals.validateJsonElement(jsonObj.get("totals"));
       }
   }
 

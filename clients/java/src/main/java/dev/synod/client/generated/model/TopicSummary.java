@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
+ * A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 0.1.0
  * 
@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.TopicConfig;
+import dev.synod.client.generated.model.TopicStats;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
@@ -82,6 +83,11 @@ public class TopicSummary {
   @SerializedName(SERIALIZED_NAME_CREATED_AT)
   @javax.annotation.Nonnull
   private OffsetDateTime createdAt;
+
+  public static final String SERIALIZED_NAME_STATS = "stats";
+  @SerializedName(SERIALIZED_NAME_STATS)
+  @javax.annotation.Nullable
+  private TopicStats stats;
 
   public TopicSummary() {
   }
@@ -203,6 +209,25 @@ public class TopicSummary {
     this.createdAt = createdAt;
   }
 
+
+  public TopicSummary stats(@javax.annotation.Nullable TopicStats stats) {
+    this.stats = stats;
+    return this;
+  }
+
+  /**
+   * Get stats
+   * @return stats
+   */
+  @javax.annotation.Nullable
+  public TopicStats getStats() {
+    return stats;
+  }
+
+  public void setStats(@javax.annotation.Nullable TopicStats stats) {
+    this.stats = stats;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -263,13 +288,14 @@ public class TopicSummary {
         Objects.equals(this.partitionCount, topicSummary.partitionCount) &&
         Objects.equals(this.replicationFactor, topicSummary.replicationFactor) &&
         Objects.equals(this.config, topicSummary.config) &&
-        Objects.equals(this.createdAt, topicSummary.createdAt)&&
+        Objects.equals(this.createdAt, topicSummary.createdAt) &&
+        Objects.equals(this.stats, topicSummary.stats)&&
         Objects.equals(this.additionalProperties, topicSummary.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, id, partitionCount, replicationFactor, config, createdAt, additionalProperties);
+    return Objects.hash(name, id, partitionCount, replicationFactor, config, createdAt, stats, additionalProperties);
   }
 
   @Override
@@ -282,6 +308,7 @@ public class TopicSummary {
     sb.append("    replicationFactor: ").append(toIndentedString(replicationFactor)).append("\n");
     sb.append("    config: ").append(toIndentedString(config)).append("\n");
     sb.append("    createdAt: ").append(toIndentedString(createdAt)).append("\n");
+    sb.append("    stats: ").append(toIndentedString(stats)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -301,7 +328,7 @@ public class TopicSummary {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "id", "partitionCount", "replicationFactor", "config", "createdAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "id", "partitionCount", "replicationFactor", "config", "createdAt", "stats"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "id", "partitionCount", "replicationFactor", "config", "createdAt"));
@@ -335,6 +362,10 @@ public class TopicSummary {
       }
       // validate the required field `config`
       TopicConfig.validateJsonElement(jsonObj.get("config"));
+      // validate the optional field `stats`
+      if (jsonObj.get("stats") != null && !jsonObj.get("stats").isJsonNull()) {
+        TopicStats.validateJsonElement(jsonObj.get("stats"));
+      }
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {

@@ -1,0 +1,8 @@
+from enum import StrEnum
+
+
+class TopicEventType(StrEnum):
+    TOPIC = "topic"
+
+    def __str__(self) -> str:
+        return str(self.value)
