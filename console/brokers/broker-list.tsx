@@ -45,8 +45,8 @@ function BrokerTable({ brokers }: { brokers: readonly Schemas['Broker'][] }) {
             <th class="wide-only replicas">Replicas</th>
             <th class="number">Leads</th>
             <th class="number wide-only">Records/s</th>
-            <th class="number wide-only">Replication p99</th>
-            <th class="number wide-only">Free disk</th>
+            <th class="number wide-only">Store, p99</th>
+            <th class="number wide-only">Disk free</th>
             <th class="number wide-only">Version</th>
           </tr>
         </thead>

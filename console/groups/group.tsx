@@ -149,7 +149,7 @@ function Workers({ group: { topic, name, mode, fetches, partitions, rates } }: {
       <p>
         {fetches > 0
           ? `${leased > 0 ? `Workers are processing ${plural(leased, 'record')}.` : 'Workers are waiting for records.'} ${mode === 'queue' ? 'The workers of a queue' : 'HTTP workers'} have no names, so they are not listed.`
-          : 'No worker is asking for records right now.'}
+          : 'None right now.'}
       </p>
       {fetches === 0 && !rates?.done && (
         <>

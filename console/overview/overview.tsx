@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import { cluster, clusterProblem } from '../api/cluster.ts'
+import { isOffline } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { countText, decimalText, durationText } from '../ui/format.ts'
@@ -15,11 +16,19 @@ import { FirstSteps } from './first-steps.tsx'
 import { HistoryList } from './history-list.tsx'
 import { Leaders, TOPICS_MAX } from './leaders.tsx'
 import { RateChart } from './rate-chart.tsx'
-import { statusOf, unwritable } from './status.ts'
+import { statusOf, unwritable, type Status } from './status.ts'
 
 const REFRESH_MS = 2_500
 /** An ordinary election is over well before this. */
 const STUCK_MS = 2_500
+
+/** The last known sentence could be "Everything is up", which must not outlast the brokers. */
+const OFFLINE: Status = {
+  title: 'The state of the cluster is unknown.',
+  lead: [
+    'Either all brokers are down, or this browser cannot reach them. `synod doctor` looks for the cause.',
+  ],
+}
 
 export function Overview() {
   const query = { stats: 'true', sort: 'activity', limit: TOPICS_MAX } as const
@@ -31,7 +40,7 @@ export function Overview() {
   const brokers = useQuery('brokers', (signal) => body(api.GET('/v1/brokers', { signal })), 2 * REFRESH_MS)
   const about = useQuery('cluster', (signal) => body(api.GET('/v1/cluster', { signal }))).data
   const state = cluster.value
-  if (state === undefined || about === undefined)
+  if (state === undefined || (about === undefined && !isOffline.value))
     return (
       <>
         <h1 class="visually-hidden">Overview</h1>
@@ -41,7 +50,7 @@ export function Overview() {
   const { totals, items = [] } = topics.data ?? {}
   return (
     <div class="overview">
-      <StatusHead state={state} dev={about.dev}>
+      <StatusHead state={state} dev={about?.dev}>
         {state.topicCount > 0 && (
           <Figures
             items={[
@@ -56,12 +65,12 @@ export function Overview() {
       <ProblemNote problem={clusterProblem.value?.retryable === false ? clusterProblem.value : undefined} />
       <FirstSteps
         state={state}
-        isDev={about.dev !== undefined}
+        isDev={about?.dev !== undefined}
         onStored={() => [topics, brokers].forEach((each) => each.reload())}
       />
       {state.topicCount > 0 && <RateChart state={state} everyMs={REFRESH_MS} />}
       <div class="columns">
-        <BrokerTable state={state} details={brokers.data?.items ?? []} canKill={about.dev !== undefined} />
+        <BrokerTable state={state} details={brokers.data?.items ?? []} canKill={about?.dev !== undefined} />
         {state.topicCount > 0 ? <Leaders state={state} busiest={items} /> : <HistoryList state={state} />}
       </div>
       {state.topicCount > 0 && <HistoryList state={state} />}
@@ -78,7 +87,7 @@ interface StatusHeadProps {
 function StatusHead({ state, dev, children }: StatusHeadProps) {
   const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
   const situation = { ...state, nowMs: clusterNowMs(), isStuck, dev }
-  const { title, lead, isStopped, broker } = statusOf(situation)
+  const { title, lead, isStopped, broker } = isOffline.value ? OFFLINE : statusOf(situation)
   const parts = lead.filter(Boolean).join(' ').split('`')
   const text = (
     <>

@@ -9,22 +9,20 @@ export interface Screen {
   readonly isStandalone?: true
 }
 
+const clusterScreens = () => import('./cluster-screens.ts')
+
 export const SCREENS: readonly Screen[] = [
   { path: /^$/, load: async () => (await import('../overview/overview.tsx')).Overview },
-
-  { path: /^topics$/, load: async () => (await import('../topics/screens.ts')).TopicList },
-  { path: /^topics\/([^/]+)$/, load: async () => (await import('../topics/screens.ts')).Topic },
-
+  { path: /^topics$/, load: async () => (await clusterScreens()).TopicList },
+  { path: /^topics\/([^/]+)$/, load: async () => (await clusterScreens()).Topic },
   {
     path: /^topics\/([^/]+)\/(\d+)$/,
-    load: async () => (await import('../partition/partition.tsx')).Partition,
+    load: async () => (await clusterScreens()).Partition,
   },
-
-  { path: /^groups$/, load: async () => (await import('../groups/screens.ts')).GroupList },
-  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await import('../groups/screens.ts')).Group },
-  { path: /^brokers$/, load: async () => (await import('../brokers/screens.ts')).BrokerList },
-  { path: /^brokers\/(\d+)$/, load: async () => (await import('../brokers/screens.ts')).Broker },
-
+  { path: /^groups$/, load: async () => (await clusterScreens()).GroupList },
+  { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await clusterScreens()).Group },
+  { path: /^brokers$/, load: async () => (await clusterScreens()).BrokerList },
+  { path: /^brokers\/(\d+)$/, load: async () => (await clusterScreens()).Broker },
   {
     path: /^learn(?:\/([1-9]))?$/,
     isStandalone: true,

@@ -76,6 +76,8 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
     await page.getByText('No broker responds.').waitFor()
     await page.getByText(/^As of \d+ s ago/).waitFor()
     await page.getByRole('link', { name: 'flights', exact: true }).waitFor()
+    await page.getByRole('link', { name: 'Overview' }).click()
+    await page.getByRole('heading', { name: 'The state of the cluster is unknown.' }).waitFor()
     await page.getByRole('link', { name: 'Learn Paxos' }).click()
     await page.getByRole('heading', { name: 'Elect a leader' }).waitFor()
   })

@@ -42,7 +42,8 @@ async function serve(): Promise<void> {
       const first = (step * 20) % all.length
       const count = Math.round(13 + 5 * Math.sin(step / 100) + Math.random() * 2)
       // A killed broker loses a few sample records, which does not matter.
-      await produceFlights(cluster.broker(String((step % 3) + 1)).url, all.slice(first, first + count)).catch(
+      const running = cluster.brokers()
+      await produceFlights(running[step % running.length]?.url ?? '', all.slice(first, first + count)).catch(
         () => {},
       )
       await sleep(250)

@@ -88,9 +88,7 @@ export function asyncapiDocument(): object {
           },
         ]),
       ),
-      schemas: schemasOf(
-        [...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName).concat(Object.keys(EVENT_SCHEMAS)),
-      ),
+      schemas: schemasOf([...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName)),
     },
   }
 }
@@ -116,6 +114,9 @@ function operation(action: 'send' | 'receive', description: string, names: reado
 /** The named schemas, and all schemas that they reference. */
 function schemasOf(roots: readonly string[]): Record<string, unknown> {
   const { components } = openapiDocument([]) as { components: { schemas: Record<string, unknown> } }
+  // The OpenAPI document avoids this union, because client generators cannot handle it.
+  const anyOf = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
+  components.schemas['FeedEvent'] = { ...(components.schemas['FeedEvent'] as object), anyOf }
   const found = new Map<string, unknown>()
   const waiting = [...roots]
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {

@@ -49,13 +49,13 @@ export function decodeCancel(reader: ByteReader): number {
   return id
 }
 
-/** Omits the error's cause, which is internal to the sender. */
 /**
  * No request has this id. An error with it is the last frame of a stopping broker, and its fact `lastId` is the highest id
  * that the broker has received. Older brokers ignore it.
  */
 export const GOODBYE_ID = 0
 
+/** Omits the error's cause, which is internal to the sender. */
 export function encodeError(writer: ByteWriter, id: number, error: SynodError): void {
   writer.u64(id)
   const json = errorToJson(error)
