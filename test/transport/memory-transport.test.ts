@@ -4,10 +4,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SynodError } from '../../src/errors.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from '../../src/transport/transport.ts'
 import { brokerId, groupId } from '../../src/types/ids.ts'
-import { eventually } from './eventually.ts'
-import { peersAt, RecordingHandlers } from './http-cluster.ts'
-import { MemoryNetwork, type MemoryTransport } from './memory-transport.ts'
-import { sampleAccept, sampleHeartbeat } from './sample-messages.ts'
+import { eventually } from '../support/eventually.ts'
+import { peersAt, RecordingHandlers } from '../support/http-cluster.ts'
+import { MemoryNetwork, type MemoryTransport } from '../support/memory-transport.ts'
+import { sampleAccept, sampleHeartbeat } from '../support/sample-messages.ts'
 
 const ONE = brokerId(1)
 const TWO = brokerId(2)
