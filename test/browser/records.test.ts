@@ -139,6 +139,8 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
     ] as const
     for (const [body, type] of values)
       await fetch(`${url}/v1/topics/odd/records`, { method: 'POST', body, headers: { 'Content-Type': type } })
+    // A row that arrives during the click would push this one away.
+    await page.getByText('3 records received').waitFor()
     await rowsOf(page).filter({ hasText: HOSTILE }).click()
     await panel.getByText(HOSTILE).waitFor()
     assert.equal(await page.locator('main img, main script').count(), 0)

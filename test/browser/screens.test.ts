@@ -76,7 +76,7 @@ test('every screen', WITH_BROWSER, async (t) => {
 
     await page.keyboard.press('t')
     await page.reload()
-    await page.locator('html[data-theme=dark] nav').waitFor()
+    await page.locator('html[data-theme=dark] header.top').waitFor()
   })
 
   await t.test('one switch turns the single keys off', async () => {

@@ -5,7 +5,7 @@ import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../src/transport/l
 import { PendingRequests } from '../../src/transport/pending-requests.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from '../../src/transport/transport.ts'
 import { brokerId, groupId } from '../../src/types/ids.ts'
-import { eventually } from '../support/eventually.ts'
+import { eventually, within } from '../support/eventually.ts'
 import { introduce, peersAt, startBroker, type TestBroker } from '../support/http-cluster.ts'
 import { tcpProxy } from '../support/tcp-proxy.ts'
 
@@ -44,7 +44,7 @@ test('a request is answered', async (t) => {
 
 test('the very first request waits for the lane that is being opened', async (t) => {
   // A busy machine may take longer to open a lane than a request waits for it; then another pair shows it.
-  await eventually(async () => {
+  await within(30_000, async () => {
     const [one] = await pair(t)
     const answer = await one.transport.request(TWO, ECHO, { timeoutMs: 5_000 })
     assert.match(Buffer.from(answer).toString(), /echo/)
