@@ -178,7 +178,11 @@ function parseTime(name: string, text: string | undefined): number | undefined {
   // A '+' that was not percent-encoded arrives as a space.
   const timeMs = parseTimestamp(text.replace(' ', '+'))
   if (timeMs !== undefined) return timeMs
-  throw new SynodError('invalid-parameter', `'${name}' is invalid: '${text}' is not an RFC 3339 time.`, {
-    hint: 'Write it like 2026-01-31T12:00:00Z.',
-  })
+  throw new SynodError(
+    'invalid-parameter',
+    `'${name}' is invalid: '${text}' is not a time from 1970 to 9999.`,
+    {
+      hint: 'Write it like 2026-01-31T12:00:00Z.',
+    },
+  )
 }
