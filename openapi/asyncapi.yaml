@@ -360,6 +360,15 @@ components:
       title: events
       payload:
         $ref: "#/components/schemas/EventsFrame"
+      x-event-schemas:
+        - $ref: "#/components/schemas/SnapshotEvent"
+        - $ref: "#/components/schemas/BrokerEvent"
+        - $ref: "#/components/schemas/LeaderEvent"
+        - $ref: "#/components/schemas/ControllerEvent"
+        - $ref: "#/components/schemas/ReplicaEvent"
+        - $ref: "#/components/schemas/TopicEvent"
+        - $ref: "#/components/schemas/OperationEvent"
+        - $ref: "#/components/schemas/PaxosEvent"
     binaryRecords:
       name: binaryRecords
       title: binaryRecords
@@ -1073,15 +1082,6 @@ components:
         - time
       additionalProperties: {}
       description: An event of a feed. Its type determines its other fields.
-      anyOf:
-        - $ref: "#/components/schemas/SnapshotEvent"
-        - $ref: "#/components/schemas/BrokerEvent"
-        - $ref: "#/components/schemas/LeaderEvent"
-        - $ref: "#/components/schemas/ControllerEvent"
-        - $ref: "#/components/schemas/ReplicaEvent"
-        - $ref: "#/components/schemas/TopicEvent"
-        - $ref: "#/components/schemas/OperationEvent"
-        - $ref: "#/components/schemas/PaxosEvent"
     GoawayFrame:
       type: object
       properties:

@@ -6,6 +6,8 @@ import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/ses
 import { openapiDocument } from './document.ts'
 
 const REFERENCE = '#/components/schemas/'
+/** The payload has no union of these, because client generators cannot handle one. */
+const EVENT_REFERENCES = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
 
 export const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
 export const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
@@ -84,11 +86,14 @@ export function asyncapiDocument(): object {
             name,
             title: name,
             payload: { $ref: `${REFERENCE}${frameSchemaName(name)}` },
+            ...(name === 'events' && { 'x-event-schemas': EVENT_REFERENCES }),
             ...exampleOf(name),
           },
         ]),
       ),
-      schemas: schemasOf([...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName)),
+      schemas: schemasOf(
+        [...CLIENT_MESSAGES, ...SERVER_MESSAGES].map(frameSchemaName).concat(Object.keys(EVENT_SCHEMAS)),
+      ),
     },
   }
 }
@@ -114,9 +119,6 @@ function operation(action: 'send' | 'receive', description: string, names: reado
 /** The named schemas, and all schemas that they reference. */
 function schemasOf(roots: readonly string[]): Record<string, unknown> {
   const { components } = openapiDocument([]) as { components: { schemas: Record<string, unknown> } }
-  // The OpenAPI document avoids this union, because client generators cannot handle it.
-  const anyOf = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
-  components.schemas['FeedEvent'] = { ...(components.schemas['FeedEvent'] as object), anyOf }
   const found = new Map<string, unknown>()
   const waiting = [...roots]
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
