@@ -4393,7 +4393,7 @@ components:
         - no-spare
         - unknown
         - stops
-      description: "What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes."
+      description: "How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes."
     StopImpactCounts:
       type: object
       properties:

@@ -9,7 +9,7 @@ import type { Paxos } from './story.ts'
 
 const IN_MEMORY = 'Brokers keep these messages only in memory, so a restart loses them.'
 
-/** Says why there is no picture, what is known anyway, and how to get one. */
+/** Replaces the diagram if the brokers kept no trace. It gives the reason, and tells the user how to get a trace. */
 export function MissingStory({ shown: { type, slot, ballot, feed }, state }: { shown: Shown; state: Paxos }) {
   const { topic, partition } = state
   const offer = (view: string, text: string) => (

@@ -7,7 +7,7 @@ export function quorumText({ voters }: Paxos): string {
   return `${majority(voters.length)} of ${voters.length}`
 }
 
-/** What it means that there is no leader. `down` are the voters whose brokers are down. */
+/** Describes a partition without a leader. `down` lists the voters whose brokers are down. */
 export function leaderlessText(state: Paxos, down: readonly string[]): string {
   const missing = majority(state.voters.length) - (state.voters.length - down.length)
   if (missing <= 0)

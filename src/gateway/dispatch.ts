@@ -29,6 +29,20 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 /** Each route documents one of these types and accepts both. */
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
+/** The operations that respond with server-sent events. */
+const EVENT_STREAMS = new Set(
+  ENDPOINTS.flatMap(
+    ({
+      route: {
+        operationId,
+        responses: { 200: ok },
+      },
+    }) =>
+      ok !== undefined && 'content' in ok && ok.content?.['text/event-stream'] !== undefined
+        ? operationId
+        : [],
+  ),
+)
 
 /** The context while the dispatcher fills it in. */
 type UnroutedContext = Writable<RequestContext & Arrival>
@@ -191,7 +205,7 @@ export class Dispatcher {
     if (response.destroyed) return
     if (response.headersSent) return void response.destroy()
     setCommonHeaders(response, context)
-    if (context.operationId.startsWith('follow') && sentToEventSource(request, response, problem)) return
+    if (EVENT_STREAMS.has(context.operationId) && sentToEventSource(request, response, problem)) return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
     sendProblem(request, response, problem, this.#gateway.options)

@@ -59,7 +59,7 @@ export interface VoterProgress {
 }
 
 /**
- * What happens to a Paxos group without one broker, from best to worst. `none`: the broker is not a voter. `spare`: writes
+ * How stopping one broker would affect a Paxos group, from best to worst. `none`: the broker is not a voter. `spare`: writes
  * continue, even if another broker fails. `no-spare`: writes continue. `unknown`: no leader has reported. `stops`: too few
  * replicas are in sync to accept writes.
  */

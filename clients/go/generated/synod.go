@@ -2788,10 +2788,10 @@ type StopCheck struct {
 	// Examples Up to ten partitions that make a stop unsafe.
 	Examples []StopExample `json:"examples"`
 
-	// InternalTopics What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	// InternalTopics How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
 	InternalTopics StopImpact `json:"internalTopics"`
 
-	// Metadata What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	// Metadata How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
 	Metadata   StopImpact       `json:"metadata"`
 	Partitions StopImpactCounts `json:"partitions"`
 
@@ -2801,7 +2801,7 @@ type StopCheck struct {
 
 // StopExample defines model for StopExample.
 type StopExample struct {
-	// Impact What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+	// Impact How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
 	Impact StopImpact `json:"impact"`
 
 	// Partition The partition number, starting at 0.
@@ -2814,7 +2814,7 @@ type StopExample struct {
 	Topic string `json:"topic"`
 }
 
-// StopImpact What happens without the broker. `none`: it has no vote there. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+// StopImpact How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
 type StopImpact string
 
 // StopImpactCounts defines model for StopImpactCounts.

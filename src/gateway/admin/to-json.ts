@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 
+import { timeText } from '../records/timestamp.ts'
 import type { BrokerStats } from '../../statistics/port.ts'
 import type { RecentPast } from '../../types/events/recent-past.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
@@ -17,7 +18,7 @@ export function topicJson(topic: Topic, partitions: readonly PartitionState[]): 
     id: topic.id,
     partitions: partitions.map(partitionJson),
     config: topic.config,
-    createdAt: new Date(topic.createdAtMs).toISOString(),
+    createdAt: timeText(topic.createdAtMs),
   }
 }
 
@@ -28,7 +29,7 @@ export function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchem
     partitionCount: topic.partitions.length,
     replicationFactor: Math.max(1, ...topic.partitions.map(({ replicas }) => replicas.length)),
     config: topic.config,
-    createdAt: new Date(topic.createdAtMs).toISOString(),
+    createdAt: timeText(topic.createdAtMs),
   }
 }
 
@@ -71,7 +72,7 @@ export function paxosJson(
     maxLagSlots: topic.config.maxLagSlots,
     leaderships: state.leaderships.map((leadership) => ({
       ...leadershipJson(leadership),
-      since: new Date(leadership.sinceMs).toISOString(),
+      since: timeText(leadership.sinceMs),
     })),
     logEnd: state.logEnd.map((run) => ({ ...run, proposer: run.ballot.split('.')[2]! })),
   }

@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 
+import { timeText } from '../records/timestamp.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { operationSchema } from './cluster-schemas.ts'
 
@@ -12,8 +13,8 @@ export function operationJson(operation: Operation): z.infer<typeof operationSch
     ...subjectJson(subject),
     stepsDone,
     stepsTotal,
-    startedAt: new Date(startedAtMs).toISOString(),
-    ...(endedAtMs === undefined ? {} : { endedAt: new Date(endedAtMs).toISOString() }),
+    startedAt: timeText(startedAtMs),
+    ...(endedAtMs === undefined ? {} : { endedAt: timeText(endedAtMs) }),
     problem,
   }
 }

@@ -8,7 +8,8 @@ export const CONSOLE_PATH = '/console/'
 /** No screen's path looks like this, because topics and groups are one level deeper. */
 const FILE_NAME = /^[\w-]+\.\w+$/
 
-function routeOf(path: string): Route {
+/** The route of a page for people. It is hidden from the OpenAPI document, and holds no data that needs a grant. */
+export function pageRoute(path: string): Route {
   return {
     method: 'get',
     path,
@@ -16,20 +17,20 @@ function routeOf(path: string): Route {
     operationId: path,
     tags: ['management'],
     access: 'public',
-    summary: 'Show the console',
-    description: 'The files hold no data. The page gets that from the API, with its user’s rights.',
+    summary: 'Show a page',
+    description: 'The console or the documentation.',
     responses: { 200: { description: 'The page, or one of its files.' } },
   }
 }
 
 export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   {
-    route: routeOf('/console'),
+    route: pageRoute('/console'),
     handle: async (_, response) =>
       sendResponse(response, { status: 308, headers: { Location: CONSOLE_PATH }, body: '' }),
   },
   {
-    route: routeOf(`${CONSOLE_PATH}*`),
+    route: pageRoute(`${CONSOLE_PATH}*`),
     handle: async (request, response, context) => {
       const rest = context.path.slice(CONSOLE_PATH.length)
       const name = FILE_NAME.test(rest) ? rest : 'index.html'

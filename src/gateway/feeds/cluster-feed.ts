@@ -1,3 +1,4 @@
+import { timeText } from '../records/timestamp.ts'
 import { permits } from '../../access/requirements.ts'
 import type { BrokerSummary, ClusterEvent, ClusterSnapshot } from '../../types/events/cluster-events.ts'
 import { leadershipJson } from '../api/leadership.ts'
@@ -33,7 +34,7 @@ export const CLUSTER_FEED: FeedDefinition = {
 }
 
 function eventJson(event: ClusterEvent): ClusterEventJson {
-  const time = new Date(event.timeMs).toISOString()
+  const time = timeText(event.timeMs)
   const { type } = event
   switch (type) {
     case 'snapshot':
@@ -91,7 +92,7 @@ function brokerJson({ id, publicUrl, sinceMs, isVoter, membership, ...rest }: Br
     id: String(id),
     url: publicUrl,
     ...rest,
-    since: sinceMs === undefined ? undefined : new Date(sinceMs).toISOString(),
+    since: sinceMs === undefined ? undefined : timeText(sinceMs),
     membership: membership === 'active' ? ('active' as const) : ('draining' as const),
     voter: isVoter,
   }

@@ -18,10 +18,10 @@ import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from '
 
 const HEARTBEAT_MS = 15_000
 
-/** By this prefix, the dispatcher knows to report a transient failure in a way that lets an EventSource reconnect. */
-type FeedRoute = Pick<Route, 'path' | 'tags' | 'summary' | 'description' | 'request' | 'responses'> & {
-  readonly operationId: `follow${string}`
-}
+type FeedRoute = Pick<
+  Route,
+  'path' | 'operationId' | 'tags' | 'summary' | 'description' | 'request' | 'responses'
+>
 
 export const afterSchema = z.string().max(1_024).optional()
 

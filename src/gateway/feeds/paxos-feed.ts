@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { timeText } from '../records/timestamp.ts'
 import { SynodError } from '../../errors.ts'
 import type { Episode, TraceEvent } from '../../trace/event.ts'
 import { ROLES, TRACED_MESSAGES } from '../../trace/packed.ts'
@@ -89,7 +90,7 @@ function episodeJson({ kind, ballot, slot, replica, events }: Episode): z.infer<
   const steps = events.map((event) => stepJson(event, startMs))
   return {
     type: kind,
-    time: new Date(startMs).toISOString(),
+    time: timeText(startMs),
     ballot,
     slot,
     replica: replica?.toString(),

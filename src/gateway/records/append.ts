@@ -265,9 +265,7 @@ function keyed(request: IncomingMessage, key: string, search: string, body: Buff
   }
   // Browsers and proxies reorder headers of different names, so a retry may arrive in another order.
   headers.sort(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0))
-  for (const [name, value] of headers)
-    hash.update(`${name}:${value}
-`)
+  for (const [name, value] of headers) hash.update(`${name}:${value}\n`)
   return { kind: 'key', key, fingerprint: hash.update('\n').update(body).digest() }
 }
 

@@ -3,9 +3,9 @@ import { etag } from 'hono/etag'
 
 import { ERROR_CODES, SynodError } from '../../../errors.ts'
 import { suggestName } from '../../../types/did-you-mean.ts'
-import type { Endpoint, Route } from '../../api/endpoint.ts'
+import type { Endpoint } from '../../api/endpoint.ts'
 import { honoEndpoint } from '../../api/hono-endpoint.ts'
-import { CONSOLE_PATH } from '../../console/endpoints.ts'
+import { CONSOLE_PATH, pageRoute } from '../../console/endpoints.ts'
 import { builtFile, unzipped } from '../../console/files.ts'
 import { pagePolicy, sendBuiltFile, servedOf } from '../../console/page.ts'
 import { hintUrl, type RequestContext } from '../../server/context.ts'
@@ -36,7 +36,7 @@ export function pageEndpoints(all: () => readonly Endpoint[]): Endpoint[] {
     page('/', manualSidebar, startPage),
     page('/docs', manualSidebar, homePage),
     {
-      route: routeOf('/docs/search.json'),
+      route: pageRoute('/docs/search.json'),
       handle: async (request, response, context) => {
         index ??= gzipSync(JSON.stringify(searchIndex(routes())))
         sendBuiltFile(request, response, context, { name: 'search.json', gzipped: index })
@@ -75,23 +75,9 @@ function find<Item>(
   })
 }
 
-function routeOf(path: string): Route {
-  return {
-    method: 'get',
-    path,
-    hide: true,
-    operationId: path,
-    tags: ['management'],
-    access: 'public',
-    summary: 'Show a page',
-    description: 'Documentation for people.',
-    responses: { 200: { description: 'The page.' } },
-  }
-}
-
 function page(path: string, sidebar: () => Sidebar, render: (context: RequestContext) => Page): Endpoint {
   return honoEndpoint({
-    route: { ...routeOf(path), middleware: etag(), responses: { 200: { description: 'The page.' } } },
+    route: { ...pageRoute(path), middleware: etag(), responses: { 200: { description: 'The page.' } } },
     handle: (c) => {
       const content = render(c.env)
       const type = preferredType(c.req.header('accept'), TYPES)

@@ -21,12 +21,13 @@ class StopCheck:
     """
     Attributes:
         examples (list[StopExample]): Up to ten partitions that make a stop unsafe.
-        internal_topics (StopImpact): What happens without the broker. `none`: it has no vote there. `spare`: writes
-            continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`:
-            there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
-        metadata (StopImpact): What happens without the broker. `none`: it has no vote there. `spare`: writes continue,
-            even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is
-            no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+        internal_topics (StopImpact): How stopping the broker would affect writes. `none`: the broker is not a voter.
+            `spare`: writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker
+            fails. `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept
+            writes.
+        metadata (StopImpact): How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`:
+            writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails.
+            `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
         partitions (StopImpactCounts):
         safe (bool): `true` if no impact is `stops` or `unknown`.
     """

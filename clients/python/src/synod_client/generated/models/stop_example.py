@@ -15,9 +15,9 @@ T = TypeVar("T", bound="StopExample")
 class StopExample:
     """
     Attributes:
-        impact (StopImpact): What happens without the broker. `none`: it has no vote there. `spare`: writes continue,
-            even if another broker fails. `no-spare`: writes continue, but not if another broker fails. `unknown`: there is
-            no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
+        impact (StopImpact): How stopping the broker would affect writes. `none`: the broker is not a voter. `spare`:
+            writes continue, even if another broker fails. `no-spare`: writes continue, but not if another broker fails.
+            `unknown`: there is no leader, or it did not respond. `stops`: too few replicas are in sync to accept writes.
         partition (int): The partition number, starting at 0.
         replica_count (int): The number of its replicas.
         topic (str): The name of a topic. Example: orders.

@@ -24,7 +24,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 
 /**
- * What happens without the broker. &#x60;none&#x60;: it has no vote there. &#x60;spare&#x60;: writes continue, even if another broker fails. &#x60;no-spare&#x60;: writes continue, but not if another broker fails. &#x60;unknown&#x60;: there is no leader, or it did not respond. &#x60;stops&#x60;: too few replicas are in sync to accept writes.
+ * How stopping the broker would affect writes. &#x60;none&#x60;: the broker is not a voter. &#x60;spare&#x60;: writes continue, even if another broker fails. &#x60;no-spare&#x60;: writes continue, but not if another broker fails. &#x60;unknown&#x60;: there is no leader, or it did not respond. &#x60;stops&#x60;: too few replicas are in sync to accept writes.
  */
 @JsonAdapter(StopImpact.Adapter.class)
 public enum StopImpact {
