@@ -54,8 +54,8 @@ export interface Peer {
   inflightBytes: number
   /** When it last made progress or was sent a request. */
   activeAtMs: number
-  /** The leader has resent after a gap, and ignores further signs of a gap until the voter makes progress. */
-  isRewound: boolean
+  /** The last slot that the leader has sent to it more than once, or -1. */
+  resentSlot: number
   /** It has sent a PrepareRequest since the last SyncRequired. */
   hasCaughtUp: boolean
   isInSync: boolean

@@ -20,7 +20,7 @@ export function newPeer(broker: BrokerId, nowMs: number): Peer {
     inflightBytes: 0,
     hasCaughtUp: false,
     activeAtMs: nowMs,
-    isRewound: false,
+    resentSlot: -1,
     isInSync: false,
   }
 }

@@ -101,7 +101,6 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
   if (moved) {
     peer.accepted = message.lastSlot
     peer.activeAtMs = core.nowMs
-    peer.isRewound = false
   }
   if (
     peer.state === 'pulling' &&
@@ -115,8 +114,13 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
     peer.inflightBytes = 0
   } else if (moved) {
     settleInflight(peer)
-  } else if (message.lastSlot === peer.accepted && peer.inflight.length > 0 && !peer.isRewound) {
-    // A repeated Accepted means that the follower found a gap: an earlier Accept was lost.
+  } else if (
+    message.lastSlot === peer.accepted &&
+    peer.inflight.length > 0 &&
+    peer.accepted > peer.resentSlot
+  ) {
+    // A repeated Accepted means that the follower found a gap: an earlier Accept was lost. Resent slots are exempt,
+    // because each of their copies is acknowledged, and one resend would cause the next (as in TCP, RFC 6582).
     rewind(peer)
   }
   if (moved) countAccepted(core, leadership)

@@ -104,10 +104,10 @@ function nextBatch(core: Core, leadership: Leadership, after: number): NonNullab
 
 /** Resumes sending after the last slot that the follower acknowledged. */
 export function rewind(peer: Peer): void {
+  peer.resentSlot = Math.max(peer.resentSlot, peer.next)
   peer.next = peer.accepted
   peer.inflight.length = 0
   peer.inflightBytes = 0
-  peer.isRewound = true
 }
 
 /** Synchronizes the sender of a promise, including late and non-voting ones. */

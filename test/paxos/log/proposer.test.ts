@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { Effect } from '../../../src/paxos/effects.ts'
 import type { VoterProgress } from '../../../src/types/status.ts'
 import { electedCluster } from '../fixtures.ts'
-import { VirtualCluster } from '../virtual-cluster.ts'
+import { VirtualCluster, type Letter } from '../virtual-cluster.ts'
 
 function refusals(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.kind === 'refused' ? [effect.reason] : []))
@@ -67,6 +67,28 @@ test('a window is also bounded by bytes', () => {
   const cluster = electedCluster({ tuning: { windowBytesMax: 100 } })
   for (const text of ['a', 'b', 'c']) cluster.propose(1, text)
   assert.equal(acceptsTo(cluster, 2), 1)
+})
+
+test('the responses to a needless resend cause no further one, though the stream never pauses', () => {
+  const cluster = electedCluster()
+  const sentSlots: number[] = []
+  const deliverAll = (isDue: (letter: Letter) => boolean): void => {
+    for (const letter of cluster.wire.filter(isDue)) {
+      const { to, message } = letter
+      if (to === 3 && message.kind === 'accept') sentSlots.push(...message.entries.map(({ slot }) => slot))
+      cluster.deliver(letter)
+    }
+  }
+  for (let slot = 1; slot <= 20; slot++) {
+    // The next Accept always leaves before the responses to the previous one arrive.
+    cluster.propose(1, `value ${slot}`)
+    if (slot === 3) cluster.wire.push({ ...cluster.wire.find(({ from }) => from === 3)! })
+    deliverAll(({ to }) => to === 1)
+    deliverAll(({ from }) => from === 1)
+    for (const { id } of cluster.replicas) cluster.makeDurable(id)
+  }
+  const resent = sentSlots.filter((slot, index) => sentSlots.indexOf(slot) < index)
+  assert.deepEqual(resent, [3])
 })
 
 test('a proposal is rejected when fewer voters are in sync than a majority', () => {
