@@ -5,6 +5,9 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { build } from 'esbuild'
 import { bundleConsole } from './console/bundle.mjs'
 
+// esbuild's process inherits this. It lives for a second, and would spend a quarter of that on collecting garbage.
+process.env.GOGC ??= 'off'
+
 const OUT = 'dist/synod'
 /** The compiled libraries that go into the folder. A broker syncs folders, which Windows does not allow. */
 const NATIVE = {
@@ -33,6 +36,14 @@ const nativeLibraries = {
   },
 }
 
+/** Zod's 60 translations would be a tenth of the code that each broker parses at its start. */
+const englishOnly = {
+  name: 'English only',
+  setup(bundler) {
+    bundler.onLoad({ filter: /zod[\\/]v4[\\/]locales[\\/]index\.js$/ }, () => ({ contents: '' }))
+  },
+}
+
 const brokerBuild = build({
   entryPoints: ['src/cli/main.ts', 'src/storage/leveldb/journal-reading.ts'],
   entryNames: '[name]',
@@ -44,9 +55,8 @@ const brokerBuild = build({
   format: 'esm',
   platform: 'node',
   target: 'node20',
-  sourcemap: true,
   metafile: true,
-  plugins: [nativeLibraries],
+  plugins: [nativeLibraries, englishOnly],
   // Some libraries are CommonJS, and ask for modules of Node.
   banner: {
     js: "import { createRequire } from 'node:module'; const bundleUrl = import.meta.url, require = createRequire(bundleUrl);",

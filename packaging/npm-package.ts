@@ -24,7 +24,7 @@ export function buildNpmPackage(out: string): string {
   return join(out, `synod-${VERSION}.tgz`)
 }
 
-/** Source maps would double the size, and a binary that was compiled on this machine would not run on others. */
+/** A binary that was compiled on this machine would not run on others. */
 function isShipped(path: string): boolean {
-  return !path.endsWith('.map') && !/native\/[^/]+\/build$/.test(path)
+  return !/native\/[^/]+\/build$/.test(path)
 }

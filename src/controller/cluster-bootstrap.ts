@@ -38,8 +38,10 @@ export interface ClusterBootstrapOptions {
 }
 
 const RETRY_MS = 200
-/** Brokers that start together wait for each other briefly; that is not worth a warning. */
-const QUIET_ROUNDS = 15
+/** Brokers that start together are moments apart, so the pause between polls grows by this much up to `RETRY_MS`. */
+const BACKOFF_STEP_MS = 10
+/** These rounds take three seconds. A shorter wait is not worth a warning. */
+const QUIET_ROUNDS = 25
 
 /**
  * Forms a cluster from empty stores, or joins an existing one (docs/protocol.md#bootstrap). The seed with the lowest id
@@ -75,7 +77,7 @@ export class ClusterBootstrap {
     for (let round = 1; this.#adopted === undefined && !isStopped(); round++) {
       if (!this.#isAdopting) this.#obstacle = await this.#tryToJoin()
       if (round > QUIET_ROUNDS && this.obstacle !== undefined) this.#warn(this.obstacle)
-      if (this.#adopted === undefined) await pause(RETRY_MS)
+      if (this.#adopted === undefined) await pause(Math.min(RETRY_MS, round * BACKOFF_STEP_MS))
     }
   }
 

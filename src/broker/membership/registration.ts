@@ -20,6 +20,8 @@ interface RegistrationOptions extends Engine {
 }
 
 const RETRY_MS = 200
+/** The first controller is usually elected within moments, so the pause grows by this much up to `RETRY_MS`. */
+const BACKOFF_STEP_MS = 20
 /** How often a broker checks whether its store replacement is complete. */
 const REPLACEMENT_POLL_MS = 2_000
 /** How often a broker without live peers asks whether it was removed. */
@@ -55,7 +57,7 @@ export class Registration {
     const { voteEligibility, logger, clock } = this.#options
     const startMs = clock.nowMs()
     // A fenced broker receives no metadata, so it would never see its own registration.
-    while (!this.#options.isStopped() && !voteEligibility.hasLostWrites) {
+    for (let attempt = 1; !this.#options.isStopped() && !voteEligibility.hasLostWrites; attempt++) {
       try {
         await this.#send()
         if (voteEligibility.reason !== undefined)
@@ -72,7 +74,7 @@ export class Registration {
         } else if (error.facts.removed === true) return this.#options.onRemoved()
         else if (error.code === 'internal') throw error
         else if (clock.nowMs() - startMs >= WARN_AFTER_MS) this.#logReason(error)
-        await sleep(clock, RETRY_MS)
+        await sleep(clock, Math.min(RETRY_MS, attempt * BACKOFF_STEP_MS))
       }
     }
   }
