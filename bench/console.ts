@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process'
+import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, Page } from 'playwright-core'
 import { collectFaults, DESKTOP, launchBrowser } from '../test/browser/support/browser.ts'
@@ -11,15 +13,12 @@ import { withCluster } from './support/run.ts'
 /**
  * Measures the console in Chromium against three brokers: the time to the first picture, the bytes transferred, the
  * brokers' CPU for one open page, and long tasks during a flood of records.
- * `npm run bench:console [-- --rate 5000 --seconds 10]`
+ * `npm run bench:console [-- --rate 5000 --seconds 10 --flood]`, where `--flood` skips everything else.
  * With `--minutes N`, it instead watches the heaps of each screen's page and worker, at 500 records per second unless `--rate` is given.
  */
 const isSoak = process.argv.some((argument) => argument.startsWith('--minutes'))
-const { rate, seconds, minutes } = benchOptions({
-  rate: isSoak ? 500 : 5_000,
-  seconds: 10,
-  minutes: 1,
-}).counts
+const { counts, switches } = benchOptions({ rate: isSoak ? 500 : 5_000, seconds: 10, minutes: 1 }, ['flood'])
+const { rate, seconds, minutes } = counts
 
 const SCREENS = [
   { name: 'overview', path: '', picture: '.time-chart svg' },
@@ -30,6 +29,7 @@ const [, , RECORDS] = SCREENS
 type Screen = (typeof SCREENS)[number]
 
 const LOADS = 5
+const FLOODS = 5
 const MODEST_RATE = 60
 const SEND_EVERY_MS = isSoak ? 500 : 50
 const HEAP_SAMPLES = 15
@@ -39,15 +39,29 @@ await withCluster(async (cluster) => {
   const { url } = cluster.broker('1')
   await createSampleData(url)
   if (isSoak) return watchHeaps(url)
-  const browser = await launchBrowser()
-  try {
-    for (const screen of SCREENS) await measureLoad(browser, url, screen)
-    await measureCpu(browser, cluster)
-    await measureFlood(browser, url)
-  } finally {
-    await browser.close()
-  }
+  if (!switches.flood)
+    await withBrowser(async (browser) => {
+      for (const screen of SCREENS) await measureLoad(browser, url, screen)
+      await measureCpu(browser, cluster)
+    })
+  // A user's browser does not compete with the brokers, so it inherits the last CPU, and the others leave that one.
+  const lastCpu = availableParallelism() - 1
+  await produceFor(url, rate, seconds)
+  pin([process.pid], `${lastCpu}`)
+  await withBrowser(async (browser) => {
+    pin([process.pid, ...pidsOf(cluster)], `0-${Math.max(0, lastCpu - 1)}`)
+    await measureFloods(browser, url)
+  })
 })
+
+async function withBrowser(run: (browser: Browser) => Promise<void>): Promise<void> {
+  const browser = await launchBrowser()
+  await run(browser).finally(() => browser.close())
+}
+
+function pin(pids: readonly number[], cpus: string): void {
+  for (const pid of pids) execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', cpus, `${pid}`])
+}
 
 /** Opens a screen with an empty cache, and waits for its picture. */
 async function open(browser: Browser, url: string, { path, picture }: Screen) {
@@ -135,33 +149,41 @@ async function countsOf(page: Page): Promise<{ received: number; skipped: number
   return { received: parseInt(text), skipped: Number(/(\d+) skipped/.exec(text)?.[1] ?? 0) }
 }
 
-async function measureFlood(browser: Browser, url: string): Promise<void> {
+async function measureFloods(browser: Browser, url: string): Promise<void> {
   const { page, bytes } = await open(browser, url, RECORDS)
   await sleep(2_000)
-  const session = await page.context().newCDPSession(page)
-  await session.send('Performance.enable', { timeDomain: 'threadTicks' })
-  const busySeconds = async () =>
-    (await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')!.value
   await page.evaluate(`globalThis.longTasks = []
     new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => duration))).observe({ type: 'longtask' })`)
-  const before = {
-    ...(await countsOf(page)),
-    busy: await busySeconds(),
-    bytes: bytes.socket,
-    ms: performance.now(),
+  for (let flood = 0; flood < FLOODS; flood++) {
+    const before = { ...(await countsOf(page)), bytes: bytes.socket, ms: performance.now() }
+    const produced = await produceFor(url, rate, seconds)
+    const tookSeconds = (performance.now() - before.ms) / 1_000
+    await sleep(2_000)
+    const { received, skipped } = await countsOf(page)
+    const longTasks = await page.evaluate<number[]>('longTasks.splice(0)')
+    console.log(
+      `${produced} records in ${tookSeconds.toFixed(1)} s: ${received - before.received} received, ` +
+        `${skipped - before.skipped} skipped, ${kB(bytes.socket - before.bytes)} on the socket; ` +
+        `tasks over 50 ms: ${longTasks.join(', ') || 'none'}`,
+    )
   }
-  const produced = await produceFor(url, rate, seconds)
-  const tookSeconds = (performance.now() - before.ms) / 1_000
-  const busy = ((await busySeconds()) - before.busy) / tookSeconds
-  await sleep(2_000)
-  const { received, skipped } = await countsOf(page)
-  const longTasks = await page.evaluate<number[]>('longTasks')
-  const longest = longTasks.length === 0 ? '' : ` (the longest ${Math.max(...longTasks)} ms)`
+  await traceFlood(browser, page, url)
+}
+
+/** A task also becomes long if its thread waits for a CPU. Only a trace tells the two apart. */
+async function traceFlood(browser: Browser, page: Page, url: string): Promise<void> {
+  await browser.startTracing(page, { categories: ['devtools.timeline', 'disabled-by-default-devtools.timeline'] })
+  await produceFor(url, rate, seconds)
+  const { traceEvents } = JSON.parse((await browser.stopTracing()).toString()) as {
+    traceEvents: { name: string; tid: number; tdur?: number }[]
+  }
+  const pageThread = traceEvents.find(({ name }) => name === 'Layout')?.tid
+  const cpuMs = traceEvents
+    .filter(({ name, tid }) => name === 'RunTask' && tid === pageThread)
+    .map(({ tdur = 0 }) => tdur / 1_000)
+  const share = cpuMs.reduce((sum, ms) => sum + ms, 0) / (seconds * 1_000)
   console.log(
-    `${produced} records in ${tookSeconds.toFixed(1)} s: ${received - before.received} received, ${skipped} skipped, ` +
-      `${kB(bytes.socket - before.bytes)} on the socket\n` +
-      `the page: ${longTasks.length} tasks over 50 ms${longest}, its thread at ${(busy * 100).toFixed(1)} % of a core, ` +
-      `${await page.locator('[role=row]').count()} rows in the DOM`,
+    `The page's thread used ${(share * 100).toFixed(1)} % of a core, and at most ${Math.max(...cpuMs).toFixed(0)} ms of CPU in one task.`,
   )
 }
 

@@ -8,7 +8,7 @@ import { PAGE_ROWS, type TailControl } from './use-tail.ts'
 /** With the header, the list has 60 rows in the DOM. */
 const ROWS_MAX = 59
 /** At the top, a live list renews its rows all the time, so it keeps few in reserve. */
-const SPARE_ROWS = 12
+const SPARE_ROWS = 4
 const ROW_HEIGHT = { wide: 32, narrow: 56 }
 
 /** Asks the worker for the rows around the visible ones. */

@@ -4,8 +4,10 @@ import { Subscriptions } from './subscriptions.ts'
 import { Tail } from './tail.ts'
 
 const TICK_MS = 100
+/** Nobody can read a list whose rows are all replaced at each tick, and drawing it costs the most. */
+const FLOOD_TICK_MS = 300
 
-/** Runs a tail in the worker. The page gets a snapshot at most ten times a second, and only if it has changed. */
+/** Runs a tail in the worker. The page gets a snapshot at each tick and after each command, if it has changed. */
 export function tailStream(
   request: { readonly query: TailQuery; readonly view: TailView },
   link: StreamLink<Snapshot>,
@@ -14,13 +16,18 @@ export function tailStream(
   const tail = new Tail(request.query, request.view, subscriptions)
   let posted = ''
   let hasCaughtUp = false
-  const tick = (): void => {
+  let found = 0
+  let timer = setTimeout(tick, TICK_MS)
+  function tick(): void {
     const snapshot = tail.tick(performance.now())
+    const isFlood = request.query.from === undefined && snapshot.found - found > snapshot.rows.length
+    found = snapshot.found
+    clearTimeout(timer)
+    timer = setTimeout(tick, isFlood ? FLOOD_TICK_MS : TICK_MS)
     const text = JSON.stringify(snapshot)
     if (text !== posted) link.post(snapshot)
     posted = text
   }
-  const timer = setInterval(tick, TICK_MS)
   return {
     start() {
       subscriptions.forget()
@@ -34,9 +41,12 @@ export function tailStream(
       hasCaughtUp = true
       tick()
     },
-    onCommand: (view) => tail.show(view),
+    onCommand(view) {
+      tail.show(view)
+      tick()
+    },
     close() {
-      clearInterval(timer)
+      clearTimeout(timer)
       tail.reader.close()
     },
   }

@@ -56,7 +56,7 @@ export class Tail {
     if (!this.#isPaused) this.reader.grant(nowMs)
   }
 
-  /** Call this at a steady pace. It returns what the page should show now. */
+  /** Call this several times a second. It returns what the page should show now. */
   tick(nowMs: number): Snapshot {
     const { behind, problem, total, isCaughtUp } = this.reader
     // A stopped search shows all that it has found.
