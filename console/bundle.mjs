@@ -33,19 +33,23 @@ export async function bundleConsole(file) {
     ].map((path) => `console/${path}`),
     loader: { '.svg': 'copy' },
   })
-  const page = await build({
-    ...OPTIONS,
-    entryPoints: ['console/main.tsx', 'console/docs/docs.tsx'],
-    format: 'esm',
-    splitting: true,
-    define: { WORKER_URL: JSON.stringify(urlOf(parts, 'worker')) },
-  })
+  // Built together, the two would share many small chunks, and each costs a request before the first picture.
+  const [page, docs] = await Promise.all(
+    ['console/main.tsx', 'console/docs/docs.tsx'].map((entry) =>
+      build({
+        ...OPTIONS,
+        entryPoints: [entry],
+        format: 'esm',
+        splitting: true,
+        define: { WORKER_URL: JSON.stringify(urlOf(parts, 'worker')) },
+      }),
+    ),
+  )
 
   const files = new Map(
-    [...parts.outputFiles, ...page.outputFiles].map(({ path, contents }) => [
-      basename(path),
-      gzipSync(contents),
-    ]),
+    [parts, page, docs]
+      .flatMap(({ outputFiles }) => outputFiles)
+      .map(({ path, contents }) => [basename(path), gzipSync(contents)]),
   )
   // The console never loads the files that only the documentation uses.
   const total = [parts, page]
@@ -54,19 +58,19 @@ export async function bundleConsole(file) {
     .reduce((sum, [path]) => sum + files.get(basename(path)).length, 0)
   if (total > GZIP_BYTES_MAX)
     throw new Error(`The console has ${total} bytes gzipped, and the limit is ${GZIP_BYTES_MAX}.`)
-  const filled = (path, script) =>
+  const filled = (path, result, script) =>
     readFileSync(path, 'utf8')
-      .replace('<!-- preloads -->', preloadsOf(page, script))
-      .replace(`{${script}}`, urlOf(page, script))
+      .replace('<!-- preloads -->', preloadsOf(result, script))
+      .replace(`{${script}}`, urlOf(result, script))
       .replaceAll(/\{(theme|style|pages|logo)\}/g, (_, name) => urlOf(parts, name))
-  files.set('index.html', gzipSync(filled('console/index.html', 'main')))
+  files.set('index.html', gzipSync(filled('console/index.html', page, 'main')))
   // The broker puts the pages of the documentation into this frame. It serves no name with two dots as a file.
-  files.set('docs.template.html', gzipSync(filled('console/docs/template.html', 'docs')))
+  files.set('docs.template.html', gzipSync(filled('console/docs/template.html', docs, 'docs')))
 
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, JSON.stringify(Object.fromEntries(encoded)))
-  return [parts, page].flatMap(({ metafile }) => Object.keys(metafile.inputs))
+  return [parts, page, docs].flatMap(({ metafile }) => Object.keys(metafile.inputs))
 }
 
 function urlOf({ metafile }, entry) {

@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
 import type { ComponentType } from 'preact'
-import { useEffect, useErrorBoundary } from 'preact/hooks'
+import { useErrorBoundary } from 'preact/hooks'
 import { needsLogin } from '../api/caller.ts'
 import { problemIn } from '../api/client.ts'
 import { currentBroker, HOME, isOffline } from '../api/connection.ts'
@@ -14,6 +14,12 @@ import { Header } from './header.tsx'
 import { SCREENS, type Screen } from './screens.ts'
 
 const components = signal<ReadonlyMap<Screen, ComponentType<ScreenProps>>>(new Map())
+
+const screenPath = () => path.value.slice(ROOT.length).replace(/\/$/, '')
+const currentScreen = () => SCREENS.find((each) => each.path.test(screenPath()))
+
+// The other screens follow at once, because they could not be loaded after the serving broker has died.
+void load(currentScreen()).then(() => SCREENS.map(load))
 
 export function App() {
   return (
@@ -45,10 +51,7 @@ function ConnectionLine() {
 
 function CurrentScreen() {
   const [error] = useErrorBoundary() as [unknown, unknown]
-  const rest = path.value.slice(ROOT.length).replace(/\/$/, '')
-  const screen = SCREENS.find((each) => each.path.test(rest))
-  // The other screens follow at once, because they could not be loaded after the serving broker has died.
-  useEffect(() => void load(screen).then(() => SCREENS.map(load)), [])
+  const screen = currentScreen()
   if (error !== undefined) return <ProblemNote problem={problemIn(error)} />
   if (screen === undefined)
     return <PageHead title="There is no such page" lead={<a href={ROOT}>Go to the overview</a>} />
@@ -56,7 +59,7 @@ function CurrentScreen() {
   const Component = components.value.get(screen)
   const params =
     screen.path
-      .exec(rest)
+      .exec(screenPath())
       ?.slice(1)
       .map((part: string | undefined) => decodeURIComponent(part ?? '')) ?? []
   return Component === undefined ? <Waiting /> : <Component params={params} />
