@@ -8,8 +8,8 @@ import { jsonLine } from '../../types/json-line.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { ticket } from '../api/parameters.ts'
 import { textResponse } from '../api/responses.ts'
-import { toProblem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
+import { describeError } from '../server/error-report.ts'
 import { drained } from '../server/drain-monitor.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
@@ -83,7 +83,7 @@ async function serve(
   response: ServerResponse,
   context: RequestContext,
 ): Promise<void> {
-  const { meter, options, requestId, path } = context
+  const { meter } = context
   const ended = watchRequest(context, response, 'stream')
   const stop = new AbortController()
   const left = disconnectSignal(response)
@@ -111,8 +111,7 @@ async function serve(
     response.end()
   } catch (error) {
     if (!response.headersSent) throw error
-    if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
-    endWithRetry(response, toProblem(error, requestId, path))
+    endWithRetry(response, describeError(context, error, false))
   } finally {
     heartbeat.stop()
   }

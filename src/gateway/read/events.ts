@@ -1,6 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { jsonLine } from '../../types/json-line.ts'
 import { encodeCursor } from '../follow/cursor.ts'
@@ -8,9 +7,9 @@ import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import type { ReadTarget } from '../follow/target.ts'
-import { toProblem } from '../problem.ts'
 import { recordJson } from '../records/record-json.ts'
 import type { RequestContext } from '../server/context.ts'
+import { describeError } from '../server/error-report.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS, problemEvent } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
@@ -36,9 +35,7 @@ export async function handleEvents(
     await follow(request, response, context, input)
   } catch (error) {
     if (!response.headersSent) throw error
-    const { requestId, path, options } = context
-    if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
-    endWithRetry(response, toProblem(error, requestId, path))
+    endWithRetry(response, describeError(context, error, false))
   }
 }
 

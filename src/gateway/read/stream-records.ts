@@ -1,13 +1,13 @@
 import type { ServerResponse } from 'node:http'
 
-import { SynodError } from '../../errors.ts'
 import type { Meter } from '../../limits/meter.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
-import { toProblem, type Problem } from '../problem.ts'
+import type { Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
+import { describeError } from '../server/error-report.ts'
 import { drained } from '../server/drain-monitor.ts'
 import type { Query } from '../server/request.ts'
 
@@ -68,9 +68,7 @@ export async function streamRecords(
     ended.throwIfAborted()
     return undefined
   } catch (error) {
-    if (!(error instanceof SynodError))
-      context.options.log.error({ error, requestId: context.requestId }, 'A stream failed')
-    return toProblem(error, context.requestId, context.path)
+    return describeError(context, error, false)
   } finally {
     heartbeat.stop()
     follower.stop()
