@@ -91,7 +91,10 @@ function Scroller({
 function Legend({ layout: { isVertical, shapes, folds } }: { layout: Layout }) {
   return (
     <ul class="legend small faint">
-      <li>Time runs {isVertical ? 'down' : 'to the right'}. Point at any mark to read it.</li>
+      <li>
+        Time runs {isVertical ? 'down' : 'to the right'}. {isVertical ? 'Tap' : 'Point at'} any mark to read
+        it.
+      </li>
       <li>
         <i class="key-message" />
         message

@@ -70,7 +70,7 @@ const MESSAGES: Record<MessageTrace['message'], readonly [string, (facts: Facts)
   ],
   syncRequest: ['fetch', ({ lastSlot }) => `Send me the chosen entries from slot ${lastSlot + 1} on.`],
   syncChunk: [
-    'entries',
+    'records',
     ({ entries }) => (entries ? `Here is what was chosen: ${entries}.` : 'I have nothing newer.'),
   ],
   syncReset: [

@@ -40,7 +40,8 @@ export function BrokerCards({ lab, hue }: Props) {
         <b>
           {lab.replay.atMs === Infinity ? 'Logs at the end of the diagram:' : 'Logs at the marked moment:'}
         </b>
-        <i class="entry hue-0 chosen" /> known to be chosen <i class="entry hue-0" /> only accepted
+        <i class="entry hue-0 chosen" /> known to be chosen <i class="entry hue-0" /> on disk, not known to be
+        chosen
         {hue(1) !== hue(2) && <span>The colour is that of the leader that first took the record.</span>}
       </p>
     </div>
@@ -63,7 +64,7 @@ function Card({ broker, lab, hue, conflict }: Props & { broker: BrokerState; con
         <dd class="entries">
           {log.length === 0 && <span class="faint">empty</span>}
           {log.map(({ value, proposer, isChosen }, index) => {
-            const label = `Slot ${index + 1}: ${value}, ${isChosen ? 'chosen' : 'only accepted'}`
+            const label = `Slot ${index + 1}: ${value}, ${isChosen ? 'chosen' : 'not known to be chosen'}`
             const look = `${hue(proposer)}${isChosen ? ' chosen' : ''}${isChosen && index + 1 === conflict ? ' disputed' : ''}`
             return (
               <span class={`entry ${look}`} role="img" aria-label={label} title={label}>

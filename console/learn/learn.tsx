@@ -177,6 +177,11 @@ function Question({ lesson, lab, index }: { lesson: Lesson; lab: Lab; index: num
           </Button>
         )}
         {feedback === undefined && <Button onClick={showSolution}>Show me</Button>}
+        {lab.isChanged && (
+          <Button look="plain to-diagram" onClick={() => document.querySelector('.stage')?.scrollIntoView()}>
+            See the diagram ↑
+          </Button>
+        )}
         {next && (
           <a class={feedback === undefined ? 'button plain' : 'button primary'} href={lessonLink(index + 1)}>
             {feedback === undefined ? 'Skip' : `Next: ${next.title}`}

@@ -10,12 +10,12 @@ const ELECT: Lesson = {
   setting:
     'Three servers, called **brokers**, each keep a copy of one **log**: a list of **records**, such as orders. **Paxos** keeps the copies equal, even if a broker crashes. One broker, the **leader**, decides what comes next. Press Replay to watch its election.',
   story:
-    'Broker 1 wants to lead. It numbers this attempt with a **ballot**, 1.1.1, and sends **prepare**: “**Promise** to ignore all lower ballots, so that no earlier attempt can interfere.” Its own promise and that of broker 2 are a **majority**, more than half, so it leads. Then it **synchronizes** its **followers**: it makes their logs equal to its own. Why a majority? With fewer, two leaders could write different logs. If all had to answer, one crash would stop everything.',
+    'Broker 1 wants to lead. It gives this attempt a number, the **ballot** 1.1.1, which compares like a version number. It sends **prepare**: “**Promise** to ignore all lower ballots, so that no earlier attempt can interfere.” Its own promise and that of broker 2 are a **majority**, more than half, so it leads. Then it **synchronizes** its **followers**: it makes their logs equal to its own. Why a majority? With fewer, two leaders could write different logs. If all had to answer, one crash would stop everything.',
   size: 3,
   script: '',
   question: {
     ask: 'Can the last broker lead on its own?',
-    how: 'Kill the leader. The others notice the silence, agree in a **pre-vote** that it is gone, and elect a new one. Kill that one too.',
+    how: 'Kill the leader. The others notice the silence, check in a **pre-vote** that they all miss it, and elect a new one. Kill that one too.',
     solution: 'kill1@100,kill2@1400',
     feedback: (_, { history }) =>
       history.some((each) => upCount(each) === 1 && leadersIn(each).length === 0)
@@ -52,20 +52,20 @@ const KILL: Lesson = {
   setting:
     'The worst moment for a crash: the message to broker 2 is lost, so at first only brokers 1 and 3 have **a**. The producer hears “stored”, and the leader dies before the followers know that **a** is chosen.',
   story:
-    'Brokers keep telling each other that they are alive (not drawn). After a second of silence and a pre-vote, broker 2 runs for leader with a higher ballot. It has never seen **a**. But a promise also reports the sender’s log, and a new leader must take over the most recent one. So **a** is chosen again, in the same slot. This is not luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
+    'Brokers keep telling each other that they are alive (not drawn). After a second of silence and a pre-vote, broker 2 runs for leader with a higher ballot. It has never seen **a**. But a promise also reports the sender’s log, and a new leader must copy the most recent one: the log of the highest ballot, and among those the longest. So **a** stays in slot 1, and broker 2 confirms it. This is not luck: the majority that stored **a** and the majority that elects a leader **always share a broker**.',
   size: 3,
   prelude: 'lose@-1',
   script: 'propose:a@2,kill1@19',
   question: {
     ask: 'Can you make **a** disappear?',
-    how: 'Rewind to the silence, and kill broker 3, the only running broker with **a**. Then start any broker.',
+    how: 'Press Rewind, which stops the time after the crash. Kill broker 3, the only running broker with **a**. Then start broker 1 or 3.',
     rewindToMs: 300,
     solution: 'propose:a@2,kill1@19,kill3@300,start1@1400',
     feedback: (end, { situation }) => {
       const [leader] = leadersIn(end)
       const hasTried = situation.actions.filter(({ kind }) => kind === 'kill').length > 1
       return hasTried && end.requests[0]?.answer === 'stored' && leader?.log[0]?.value === 'a'
-        ? `You can’t. Broker ${leader.id} leads now, and **a** is still in slot 1. Every leader needs promises from two brokers, at most one broker lacks **a**, and so every leader hears of it.`
+        ? `You can’t. Broker ${leader.id} leads now, and **a** is still in slot 1. Every leader needs promises from two brokers, at most one broker lacks **a**, and so every leader hears of it. A broker that returns later only fetches what it missed, and repeats its promise.`
         : undefined
     },
   },
@@ -101,18 +101,18 @@ const ONE_COPY: Lesson = {
   setting:
     'Record **a** is chosen. The leader writes **b** to its own disk, both of its messages are lost, and it dies. At that moment, one of three brokers has **b**, and the producer has no answer.',
   story:
-    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. When broker 1 returns, it is synchronized like any follower, and **b** is erased. That is allowed: **b** was only accepted, never chosen. No reader could see it, and the producer never heard “stored”. Without an answer, it cannot know whether **b** survived. So it sends **b** again with the same **idempotency key**, an id that keeps Synod from storing it twice.',
+    'Brokers 2 and 3 are a majority and elect broker 2. Neither has heard of **b**, so the new log ends with **a**. Broker 1 returns too late for the election, so it is synchronized like any follower, and **b** is erased. That is allowed, because no majority ever had **b**. No reader could see it, and the producer never heard “stored”. **No answer means “maybe”.** A real producer would now send **b** again (not drawn), with the same **idempotency key**: an id that keeps Synod from storing it twice.',
   size: 3,
   prelude: 'propose:a@-1000,lose@-1,lose@-1',
   script: 'propose:b@2,kill1@12,start1@1295',
   question: {
     ask: 'Could **b** have survived?',
-    how: 'Rewind to the silence after the crash. Time stops there. Then start broker 1.',
+    how: 'Press Rewind, which stops the time after the crash. Then start broker 1.',
     rewindToMs: 300,
     solution: 'propose:b@2,kill1@12,start1@300',
     feedback: (end) =>
       isChosen(end, 'b') && end.requests[1]?.answer === 'unknown'
-        ? 'Yes. This time broker 1 took part in the election, so the new leader had **b**, copied it to a majority, and it was chosen. Both endings are correct: no answer means “maybe”. Only “stored” is a guarantee. Sending **b** again without the key would now store it twice.'
+        ? 'Yes. This time broker 1 was back before the election, so the new leader had **b** and copied it to a majority. Both endings are correct, and it is the same if the only copy is on a follower. Only “stored” is a guarantee. Sending **b** again without the key would now store it twice.'
         : undefined,
   },
 }

@@ -24,7 +24,7 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
     const page = await openPage(t, browser, `${lessons}/5`)
     await page.getByRole('row', { name: /^b No answer.* On none of 3 disks/ }).waitFor()
     await press(page, 'Rewind')
-    await page.getByRole('img', { name: 'Slot 2: b, only accepted' }).waitFor()
+    await page.getByRole('img', { name: 'Slot 2: b, not known to be chosen' }).waitFor()
     await press(page, 'Start broker 1')
     await answer(page, 'Both endings are correct')
     assert.equal(await page.getByRole('img', { name: 'Slot 2: b, chosen' }).count(), 3)
@@ -32,7 +32,7 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
     await page.reload()
     await answer(page, 'Both endings are correct')
     await page.goBack()
-    await answer(page, 'Rewind to the silence')
+    await answer(page, 'Press Rewind')
   })
 
   await t.test('the diagram explains itself by keyboard, step by step, and as a table', async (t) => {

@@ -128,7 +128,7 @@ test('lesson 7: a returning broker fetches what it missed, and erases nothing', 
     '2>1 promise',
     '1>2 catch up',
     '2>1 fetch',
-    '1>2 entries: a b c',
+    '1>2 records: a b c',
     '2>1 promise',
     '1>2 synchronize',
   )
