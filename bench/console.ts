@@ -56,7 +56,11 @@ await withCluster(async (cluster) => {
 
 async function withBrowser(run: (browser: Browser) => Promise<void>): Promise<void> {
   const browser = await launchBrowser()
-  await run(browser).finally(() => browser.close())
+  try {
+    await run(browser)
+  } finally {
+    await browser.close()
+  }
 }
 
 function pin(pids: readonly number[], cpus: string): void {
@@ -172,7 +176,9 @@ async function measureFloods(browser: Browser, url: string): Promise<void> {
 
 /** A task also becomes long if its thread waits for a CPU. Only a trace tells the two apart. */
 async function traceFlood(browser: Browser, page: Page, url: string): Promise<void> {
-  await browser.startTracing(page, { categories: ['devtools.timeline', 'disabled-by-default-devtools.timeline'] })
+  await browser.startTracing(page, {
+    categories: ['devtools.timeline', 'disabled-by-default-devtools.timeline'],
+  })
   await produceFor(url, rate, seconds)
   const { traceEvents } = JSON.parse((await browser.stopTracing()).toString()) as {
     traceEvents: { name: string; tid: number; tdur?: number }[]

@@ -2211,6 +2211,12 @@ components:
           maximum: 9007199254740991
           description: The number of replicas that are in sync; 0 without a leader.
           format: int64
+        inSyncNeeded:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Writes need this many replicas in sync: a majority, or `minInSync` if that is higher."
+          format: int64
         partitionCount:
           type: integer
           minimum: 0
@@ -2220,6 +2226,7 @@ components:
       required:
         - replicaCount
         - inSyncCount
+        - inSyncNeeded
         - partitionCount
       additionalProperties: false
     SnapshotEvent:

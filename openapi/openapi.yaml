@@ -1816,6 +1816,12 @@ components:
           maximum: 9007199254740991
           description: The number of replicas that are in sync; 0 without a leader.
           format: int64
+        inSyncNeeded:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Writes need this many replicas in sync: a majority, or `minInSync` if that is higher."
+          format: int64
         partitionCount:
           type: integer
           minimum: 0
@@ -1825,6 +1831,7 @@ components:
       required:
         - replicaCount
         - inSyncCount
+        - inSyncNeeded
         - partitionCount
       additionalProperties: false
     SnapshotTopic:
@@ -2384,7 +2391,7 @@ components:
             - "null"
           minimum: 1000
           maximum: 9007199254740991
-          description: "The age at which records are trimmed. null: never."
+          description: "The age at which records are trimmed. null: no limit."
           format: int64
         retentionBytes:
           type:
@@ -2392,7 +2399,7 @@ components:
             - "null"
           minimum: 1048576
           maximum: 9007199254740991
-          description: "The size of a partition at which its oldest records are trimmed. null: never."
+          description: "The size of a partition at which its oldest records are trimmed. null: no limit."
           format: int64
         cleanup:
           type: string
@@ -2643,7 +2650,7 @@ components:
             - "null"
           minimum: 1000
           maximum: 9007199254740991
-          description: "The age at which records are trimmed. null: never."
+          description: "The age at which records are trimmed. null: no limit."
           format: int64
         retentionBytes:
           type:
@@ -2651,7 +2658,7 @@ components:
             - "null"
           minimum: 1048576
           maximum: 9007199254740991
-          description: "The size of a partition at which its oldest records are trimmed. null: never."
+          description: "The size of a partition at which its oldest records are trimmed. null: no limit."
           format: int64
         cleanup:
           type: string
@@ -2963,6 +2970,12 @@ components:
             description: A broker whose replica votes.
             example: "1"
           description: A majority of them decides.
+        inSyncNeeded:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Writes need this many replicas in sync: a majority, or `minInSync` if that is higher."
+          format: int64
         maxLagMs:
           type: integer
           minimum: 0
@@ -2998,6 +3011,7 @@ components:
         - highWatermark
         - replicas
         - voters
+        - inSyncNeeded
         - maxLagMs
         - maxLagSlots
         - leaderships
@@ -11080,6 +11094,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:
@@ -11111,6 +11131,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:
@@ -11145,6 +11171,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:
@@ -11176,6 +11208,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:
@@ -11210,6 +11248,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:
@@ -11241,6 +11285,12 @@ paths:
                 description: The responding broker.
               required: true
               description: The responding broker.
+            Synod-Cluster:
+              schema:
+                type: string
+                description: The id of the broker’s cluster. Empty until it has joined one.
+              required: true
+              description: The id of the broker’s cluster. Empty until it has joined one.
           content:
             application/json:
               schema:

@@ -31,6 +31,7 @@ export async function send(request: Request): Promise<Response> {
   const { method, headers, signal: caller } = request
   const path = request.url.slice(location.origin.length)
   const content = method === 'GET' || method === 'HEAD' ? null : await request.arrayBuffer()
+  let mayHaveChanged = false
   for (let mayRepeat = content === null || headers.has('Idempotency-Key'); ; mayRepeat = false) {
     const broker = currentBroker.peek()
     const all = new Headers(headers)
@@ -39,7 +40,10 @@ export async function send(request: Request): Promise<Response> {
     const init = { method, headers: all, body: content, signal: abort }
     const response = await fetchWhole(broker.url + path, init).catch(() => caller.throwIfAborted())
     if (response?.ok === true) return response
-    const error = response ? await problemOf(response) : noResponse(broker.id, content !== null)
+    let error = response ? await problemOf(response) : noResponse(broker.id, content !== null)
+    // The rejection of a repeat says nothing about the first attempt.
+    mayHaveChanged ||= error.problem.sideEffects === 'possible'
+    if (mayHaveChanged) error = new SynodProblem({ ...error.problem, sideEffects: 'possible' })
     if (error.problem.status === 401 && !headers.has('Authorization')) rejections.value++
     if (!isUnreachable(error as unknown) && error.code !== 'draining') throw error
     await findBroker()

@@ -36,6 +36,9 @@ async function pickBroker(): Promise<Broker | undefined> {
   const responding = new Set<Broker>()
   const ifReady = async (broker: Broker): Promise<Broker> => {
     const { ok, headers } = await fetch(`${broker.url}/readyz`, { signal: AbortSignal.timeout(PROBE_MS) })
+    // Through a tunnel, a member's URL can lead to another cluster, which must get neither the token nor changes.
+    if (broker !== HOME && headers.get('Synod-Cluster') !== SERVED.cluster)
+      throw new Error('This is another cluster.')
     // A proxy responds even if the broker behind it is down.
     if (headers.has('Synod-Broker')) responding.add(broker)
     if (!ok) throw new Error('The broker is not ready.')

@@ -1,4 +1,4 @@
-import { effect } from '@preact/signals'
+import { effect, signal } from '@preact/signals'
 import type { FromWorker, ToWorker } from '../worker/protocol.ts'
 import type { StreamKinds } from '../worker/streams.ts'
 import { callerId, needsLogin } from './caller.ts'
@@ -20,9 +20,21 @@ const post = (message: ToWorker): void => worker.postMessage(message)
 const listeners = new Map<string, (update: never) => void>()
 let streamCount = 0
 
+/** A failover takes less than this. */
+const SOCKET_DOWN_MS = 3_000
+/** The socket has been down for a while, so whatever it has delivered is old. */
+export const isSocketDown = signal(false)
+let downTimer: number | undefined
+
 worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
-  if (data.type === 'update') listeners.get(data.sid)?.(data.update as never)
-  else void findBroker()
+  if (data.type === 'update') return listeners.get(data.sid)?.(data.update as never)
+  if (data.type === 'disconnected') {
+    downTimer ??= setTimeout(() => (isSocketDown.value = true), SOCKET_DOWN_MS)
+    return void findBroker()
+  }
+  clearTimeout(downTimer)
+  downTimer = undefined
+  isSocketDown.value = false
 }
 
 effect(() => {

@@ -1,15 +1,18 @@
 import { may } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
-import { cluster } from '../api/cluster.ts'
+import { cluster, isBrokerDown } from '../api/cluster.ts'
 import { useQuery, type Query } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { hueOf } from '../ui/brokers.tsx'
 import { TimeChart } from '../ui/charts.tsx'
+import { clusterNowMs } from '../ui/clock.ts'
 import { countText, decimalText, plural } from '../ui/format.ts'
 import { Figures, PageHead, Section } from '../ui/layout.tsx'
 import { partitionLink, ROOT } from '../ui/links.ts'
+import { rateSeries } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
+import { nowMs } from '../ui/time.ts'
 import { Details, Latency } from './details.tsx'
 import { Maintenance } from './maintenance.tsx'
 import { Operations, useOperations } from './operations.tsx'
@@ -58,7 +61,7 @@ export function Broker({ params: [id = ''] }: ScreenProps) {
             </Empty>
           ) : (
             <>
-              <Notes broker={broker} check={check.problem ? undefined : check.data} />
+              <Notes broker={broker} check={freshResult(check)} />
               <Rates id={id} />
               <div class="columns">
                 <Details broker={broker} />
@@ -83,8 +86,7 @@ function Lead({
   all: readonly Member[]
   check: Query<Schemas['StopCheck']>
 }) {
-  // An old result could say that a stop is safe when it no longer is.
-  const result = check.problem ? undefined : check.data
+  const result = freshResult(check)
   const { title, tone, text } = verdictOn(broker, result, all, cluster.value?.controller !== undefined)
   const unchecked = !may('observe')
     ? 'To see whether you can stop it, you need the grant observe.'
@@ -147,21 +149,14 @@ function Rates({ id }: { id: string }) {
   return (
     <Section title="Records stored as leader">
       <Loaded query={query}>
-        {({ from, to, stepMs, completeFrom, series }) => {
-          const [fromMs, toMs] = [Date.parse(from), Date.parse(to)]
-          const own = series.find(({ name }) => name === id)?.values
-          const points = Array.from({ length: (toMs - fromMs) / stepMs }, (_, step) => ({
-            atMs: fromMs + (step + 1) * stepMs,
-            value: own?.[step] ?? 0,
-          })).filter(({ atMs }) => atMs > Date.parse(completeFrom))
-          const values = points.map(({ value }) => value)
+        {(rates) => {
+          const { series, ...frame } = rateSeries(rates, clusterNowMs(), isBrokerDown)
+          const values = series.find(({ name }) => name === id)?.values ?? []
           return (
             <TimeChart
               label={`In the last 15 minutes, broker ${id} stored up to ${decimalText(Math.max(0, ...values))} records per second.`}
               unit="records/s"
-              fromMs={fromMs}
-              toMs={toMs}
-              timesMs={points.map(({ atMs }) => atMs)}
+              {...frame}
               series={[{ hue: hueOf(id), values }]}
               height={150}
             />
@@ -170,4 +165,10 @@ function Rates({ id }: { id: string }) {
       </Loaded>
     </Section>
   )
+}
+
+/** An old result could say that a stop is safe when it no longer is. */
+function freshResult({ data, problem, loadedAtMs = 0 }: Query<Schemas['StopCheck']>) {
+  const ageMs = Math.max(nowMs.value, Date.now()) - loadedAtMs
+  return problem === undefined && ageMs < 3 * REFRESH_MS ? data : undefined
 }

@@ -18,7 +18,7 @@ interface Task {
   readonly act: () => Promise<unknown>
 }
 
-function tasksFor({ id, state, membership, replicaCount }: Schemas['Broker']): Task[] {
+function tasksFor({ id, pendingStore, state, membership, replicaCount }: Schemas['Broker']): Task[] {
   const path = { broker: id }
   const replicas = plural(replicaCount, 'replica')
   const drain: Task = {
@@ -36,7 +36,8 @@ function tasksFor({ id, state, membership, replicaCount }: Schemas['Broker']): T
     request: `DELETE /v1/brokers/${id}/drain`,
     act: () => api.DELETE('/v1/brokers/{broker}/drain', { params: { path } }),
   }
-  const isLost = state === 'dead'
+  // The controller counts a fenced broker as dead, unless it already runs on a new store.
+  const isLost = state === 'dead' || (state === 'fenced' && pendingStore === undefined)
   const remove: Task = {
     verb: 'Remove',
     title: isLost ? `Remove broker ${id} by force` : `Remove broker ${id}`,

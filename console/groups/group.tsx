@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks'
 import { LAG_HISTORY } from '../../src/types/group-status.ts'
 import { api, body } from '../api/client.ts'
-import { clockOffsetMs } from '../api/cluster.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import { TimeChart } from '../ui/charts.tsx'
+import { clusterNowMs } from '../ui/clock.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { countText, decimalText, durationText, plural } from '../ui/format.ts'
 import { PageHead, Section } from '../ui/layout.tsx'
 import { ROOT, topicLink } from '../ui/links.ts'
+import { windowFor } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
-import { shortTimeText } from '../ui/time.ts'
 import { ChangeDialog, type Change } from './changes.tsx'
 import { Parked } from './parked.tsx'
 import { Members, Partitions } from './partitions.tsx'
@@ -92,11 +92,10 @@ function Lead({ group }: { group: LoadedGroup }) {
 }
 
 function LagChart({ group }: { group: LoadedGroup }) {
-  const { intervalMs, windowMs } = LAG_HISTORY
   const { url, path } = addressOf(group)
   const load = (signal: AbortSignal) =>
     body(api.GET('/v1/topics/{topic}/groups/{group}/lag', { params: { path }, signal }))
-  const query = useQuery(url + group.id, load, intervalMs)
+  const query = useQuery(url + group.id, load, LAG_HISTORY.intervalMs)
   return (
     <Section
       title="Lag"
@@ -110,30 +109,22 @@ function LagChart({ group }: { group: LoadedGroup }) {
     >
       <Loaded query={query}>
         {({ samples }) => {
-          const timesMs = samples.map(({ at }) => Date.parse(at))
-          const lags = samples.map(({ lag }) => lag)
-          const toMs = query.loadedAtMs! + clockOffsetMs.peek()
-          const [firstMs = toMs] = timesMs
+          const toMs = clusterNowMs()
+          // The samples pause while a group is idle, so the line continues to the present lag.
+          const timesMs = [...samples.map(({ at }) => Date.parse(at)), toMs]
+          const lags = [...samples.map(({ lag }) => lag), group.lag]
+          if (samples.length === 0)
+            return <p class="muted">A chart appears here once a worker asks for records.</p>
           return (
-            <>
-              <TimeChart
-                label={`The lag is ${plural(group.lag, 'record')}. Its peak in the last 15 minutes was ${countText(Math.max(group.lag, ...lags))}.`}
-                unit="records"
-                fromMs={toMs - windowMs}
-                toMs={toMs}
-                timesMs={timesMs}
-                series={[{ hue: 'hue-0', values: lags }]}
-                events={memberEvents(samples)}
-              />
-              {firstMs > toMs - windowMs + 2 * intervalMs && (
-                <p class="small faint since">
-                  {samples.length === 0
-                    ? 'There are no samples yet.'
-                    : `The samples begin at ${shortTimeText(firstMs)}.`}{' '}
-                  The coordinator, broker {group.coordinator}, takes samples only while a group is active.
-                </p>
-              )}
-            </>
+            <TimeChart
+              label={`The lag is ${plural(group.lag, 'record')}. Its peak in the last 15 minutes was ${countText(Math.max(...lags))}.`}
+              unit="records"
+              fromMs={toMs - windowFor(toMs - timesMs[0]!)}
+              toMs={toMs}
+              timesMs={timesMs}
+              series={[{ hue: 'hue-0', values: lags }]}
+              events={memberEvents(samples)}
+            />
           )
         }}
       </Loaded>

@@ -103,7 +103,8 @@ function Failure({
   return (
     <div class="row">
       <p class="grow">
-        <a href={recordLink(group.topic, partition, nextOffset)}>The next record</a>{' '}
+        The delivery that starts with{' '}
+        <a href={recordLink(group.topic, partition, nextOffset)}>the next record</a>{' '}
         <span class="trouble">has failed {plural(attempts, 'time')}</span>
         {reason ? `: ${reason}` : '.'}
       </p>

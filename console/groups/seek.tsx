@@ -25,7 +25,7 @@ const REFRESH_MS = 2_000
 
 interface SeekProps {
   group: LoadedGroup
-  /** Such as 0@17. */
+  /** The offset after a failing record that the user wants to skip, such as 0@17. */
   offsets?: string | undefined
   onResult: (text: string) => void
   onClose: () => void
@@ -52,18 +52,21 @@ export function Seek({ group, offsets: given, onResult, onClose }: SeekProps) {
   const seek = (dryRun: boolean, signal: AbortSignal | null = null) =>
     body(api.POST('/v1/topics/{topic}/groups/{group}/seek', { params, body: { to: to!, dryRun }, signal }))
   const preview = useQuery(to, (signal) => seek(true, signal), REFRESH_MS)
+  const isSkip = given !== undefined && to === given
+  const isOvertaken = isSkip && preview.data !== undefined && !movesForward(preview.data)
   const act = async (): Promise<void> => {
+    if (isSkip && !movesForward(await seek(true))) return onResult('The group got past the record by itself.')
     const { positions, withinMs } = await seek(false)
     const delay =
       withinMs > 0 ? ` This takes effect within ${durationText(withinMs)}, when the running leases end.` : ''
-    onResult(`You moved the group at ${shortTimeText(Date.now())}. ${seekText(positions)}${delay}`)
+    onResult(`You moved the group at ${shortTimeText(Date.now())}. ${seekText(positions, group)}${delay}`)
   }
   return (
     <Confirm
       title={`Move ${group.name} to another position`}
       verb="Seek"
       command={to && curlFor(`POST ${url}/seek`, { to }, { 'If-Match': group.etag })}
-      isInvalid={preview.data === undefined}
+      isInvalid={preview.data === undefined || isOvertaken}
       act={act}
       onClose={onClose}
     >
@@ -91,21 +94,37 @@ export function Seek({ group, offsets: given, onResult, onClose }: SeekProps) {
           />
         </Field>
       )}
-      {to !== undefined && (
+      {isSkip && <SkipNote isOvertaken={isOvertaken} />}
+      {to !== undefined && !isOvertaken && (
         <Loaded query={preview} lines={2}>
-          {({ positions }) => <Moves moves={positions} />}
+          {({ positions }) => <Moves moves={positions} group={group} />}
         </Loaded>
       )}
     </Confirm>
   )
 }
 
-function Moves({ moves }: { moves: readonly Schemas['GroupSeekPosition'][] }) {
+/** After a successful retry, the offset of a skip would move the group backwards. */
+function movesForward({ positions }: { positions: readonly Schemas['GroupSeekPosition'][] }): boolean {
+  return positions.some(({ records }) => records > 0)
+}
+
+function SkipNote({ isOvertaken }: { isOvertaken: boolean }) {
+  return (
+    <p class="attention">
+      {isOvertaken
+        ? 'The group has got past this record by itself, so there is nothing to skip.'
+        : 'If the worker takes several records at once, a later one may be the cause of the failure.'}
+    </p>
+  )
+}
+
+function Moves({ moves, group }: { moves: readonly Schemas['GroupSeekPosition'][]; group: LoadedGroup }) {
   const moved = moves.filter(({ records }) => records !== 0)
   return (
     <>
       <p>
-        <b>{seekText(moves)}</b> Its workers can keep running.
+        <b>{seekText(moves, group)}</b> Its workers can keep running.
       </p>
       {moved.length > 0 && (
         <table class="seek-moves">

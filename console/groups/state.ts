@@ -1,5 +1,5 @@
 import type { Schemas } from '../api/types.ts'
-import { countText, decimalText, durationText, plural } from '../ui/format.ts'
+import { countText, decimalText, durationText, listText, plural } from '../ui/format.ts'
 
 /** A group whose oldest unfinished record is younger than this is only working on what has just arrived. */
 const FRESH_MS = 5_000
@@ -151,17 +151,28 @@ function stuckText({ partitions, stuckPartitions }: Group): string {
     return `A failing record holds up ${stuckPartitions > 1 ? `each of ${countText(stuckPartitions)} partitions` : 'a partition'}.`
   const { attempts } = first.stuck!
   const times = attempts === 1 ? 'once' : `${countText(attempts)} times`
-  return `Partition ${first.partition} waits for the record at offset ${countText(first.nextOffset)}, which has failed ${times}.`
+  return `Partition ${first.partition} waits for the record at offset ${countText(first.nextOffset)}, whose delivery has failed ${times}.`
 }
 
-/** What a seek does, from the moves of its partitions. */
-export function seekText(moves: readonly Pick<Schemas['GroupSeekPosition'], 'records'>[]): string {
+/** What a seek does. In a queue, a move forward also gives up the records that wait for a retry. */
+export function seekText(
+  moves: readonly Pick<Schemas['GroupSeekPosition'], 'partition' | 'records'>[],
+  { mode, partitions = [] }: Pick<Group, 'mode' | 'partitions'>,
+): string {
   const total = (sign: number) => moves.reduce((sum, { records }) => sum + Math.max(0, sign * records), 0)
+  const forward = new Set(moves.flatMap(({ partition, records }) => (records > 0 ? partition : [])))
+  const waiting = partitions.reduce(
+    (sum, each) => sum + (mode === 'queue' && forward.has(each.partition) ? each.waiting : 0),
+    0,
+  )
   const effects = [
     ...(total(1) > 0 ? [`skips ${plural(total(1), 'record')}`] : []),
+    ...(waiting > 0
+      ? [`gives up ${plural(waiting, 'record that waits', 'records that wait')} for a retry`]
+      : []),
     ...(total(-1) > 0 ? [`delivers ${plural(total(-1), 'record')} again`] : []),
   ]
-  return `The group ${effects.join(' and ') || 'stays where it is'}.`
+  return `The group ${listText(effects) || 'stays where it is'}.`
 }
 
 /** The moments at which the number of members changed. */

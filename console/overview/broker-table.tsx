@@ -9,7 +9,7 @@ import { bytesText, countText, durationText, UNKNOWN } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { brokerLink } from '../ui/links.ts'
 import { ProblemNote } from '../ui/states.tsx'
-import { clusterNowMs } from './clock.ts'
+import { clusterNowMs } from '../ui/clock.ts'
 
 type Broker = Cluster['brokers'][number]
 

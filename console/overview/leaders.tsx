@@ -1,4 +1,3 @@
-import { majority } from '../../src/types/majority.ts'
 import { api, body } from '../api/client.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import { isBrokerDown } from '../api/cluster.ts'
@@ -10,8 +9,8 @@ import { brokersText, countText, decimalText, durationText, plural } from '../ui
 import { Section } from '../ui/layout.tsx'
 import { ROOT, topicLink } from '../ui/links.ts'
 import { pointedBroker } from './broker-table.tsx'
-import { clusterNowMs } from './clock.ts'
-import { rateSeries } from './rate-series.ts'
+import { clusterNowMs } from '../ui/clock.ts'
+import { rateSeries } from '../ui/rate-series.ts'
 import { RECENT_MS } from './status.ts'
 import { isFailover } from './words.ts'
 
@@ -101,10 +100,9 @@ function movedPartitions({ events, majority: hasMajority }: Cluster): Map<string
 
 /** The share of the partitions with all, enough, or too few replicas in sync. */
 function CopiesBar({ copies }: { copies: Cluster['copies'] }) {
-  const shares = copies.toReversed().map(({ replicaCount, inSyncCount, partitionCount }) => ({
+  const shares = copies.toReversed().map(({ replicaCount, inSyncCount, inSyncNeeded, partitionCount }) => ({
     partitionCount,
-    look:
-      inSyncCount >= replicaCount ? 'muted' : inSyncCount >= majority(replicaCount) ? 'attention' : 'trouble',
+    look: inSyncCount >= replicaCount ? 'muted' : inSyncCount >= inSyncNeeded ? 'attention' : 'trouble',
     text: inSyncCount === 0 ? 'without a leader' : `with ${inSyncCount} of ${replicaCount} replicas in sync`,
   }))
   return (

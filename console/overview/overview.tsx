@@ -5,13 +5,14 @@ import type { Cluster } from '../api/cluster-state.ts'
 import { cluster, clusterProblem } from '../api/cluster.ts'
 import { isOffline } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
+import { isSocketDown } from '../api/streams.ts'
 import type { Schemas } from '../api/types.ts'
 import { countText, decimalText, durationText } from '../ui/format.ts'
 import { Figures, PageHead } from '../ui/layout.tsx'
 import { brokerLink } from '../ui/links.ts'
 import { ProblemNote, Waiting } from '../ui/states.tsx'
 import { BrokerTable } from './broker-table.tsx'
-import { clusterNowMs } from './clock.ts'
+import { clusterNowMs } from '../ui/clock.ts'
 import { FirstSteps } from './first-steps.tsx'
 import { HistoryList } from './history-list.tsx'
 import { Leaders, TOPICS_MAX } from './leaders.tsx'
@@ -28,6 +29,11 @@ const OFFLINE: Status = {
   lead: [
     'Either all brokers are down, or this browser cannot reach them. `synod doctor` looks for the cause.',
   ],
+}
+
+const NO_FEED: Status = {
+  title: OFFLINE.title,
+  lead: ['The broker responds, but this page gets no news from it. `synod doctor` checks the cluster.'],
 }
 
 export function Overview() {
@@ -86,8 +92,13 @@ interface StatusHeadProps {
 
 function StatusHead({ state, dev, children }: StatusHeadProps) {
   const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
+  const isFeedDown = useLasting(clusterProblem.value !== undefined, STUCK_MS) || isSocketDown.value
   const situation = { ...state, nowMs: clusterNowMs(), isStuck, dev }
-  const { title, lead, isStopped, broker } = isOffline.value ? OFFLINE : statusOf(situation)
+  const { title, lead, isStopped, broker } = isOffline.value
+    ? OFFLINE
+    : isFeedDown
+      ? NO_FEED
+      : statusOf(situation)
   const parts = lead.filter(Boolean).join(' ').split('`')
   const text = (
     <>

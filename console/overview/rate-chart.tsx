@@ -8,8 +8,8 @@ import { decimalText, listText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { Loaded } from '../ui/states.tsx'
 import { pointedBroker } from './broker-table.tsx'
-import { clusterNowMs } from './clock.ts'
-import { rateSeries } from './rate-series.ts'
+import { clusterNowMs } from '../ui/clock.ts'
+import { rateSeries } from '../ui/rate-series.ts'
 
 /** With more brokers, all bands are neutral, and a legend would say nothing. */
 const LEGEND_MAX = 5

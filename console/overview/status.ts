@@ -33,13 +33,16 @@ const idsOf = (brokers: readonly Broker[]): string[] => brokers.map(({ id }) => 
 const downOf = ({ brokers }: Cluster): Broker[] => brokers.filter(({ state }) => state === 'dead')
 const sumOf = (copies: Cluster['copies']): number =>
   copies.reduce((sum, each) => sum + each.partitionCount, 0)
+/** Their topic asks for more than a majority. */
+const isStrict = ({ replicaCount, inSyncNeeded }: Cluster['copies'][number]): boolean =>
+  inSyncNeeded > majority(replicaCount)
 /** "Broker 2 is", or "Brokers 2 and 3 are". */
 const subject = (brokers: readonly Broker[], one: string, many: string): string =>
   `${upperFirst(brokersText(idsOf(brokers)))} ${brokers.length === 1 ? one : many}`
 
-/** The partitions that lack a leader with a majority in sync. */
+/** The partitions that lack a leader, or enough replicas in sync. */
 export function unwritable({ copies }: Cluster): Cluster['copies'] {
-  return copies.filter(({ replicaCount, inSyncCount }) => inSyncCount < majority(replicaCount))
+  return copies.filter(({ inSyncCount, inSyncNeeded }) => inSyncCount < inSyncNeeded)
 }
 
 const noMajority: Rule = (situation) => {
@@ -68,7 +71,9 @@ const noLeader: Rule = (situation) => {
   const down = downOf(situation)
   if (affected.length === 0 || (down.length === 0 && !situation.isStuck)) return undefined
   const count = sumOf(affected)
-  const canElect = affected.every(({ replicaCount }) => replicaCount - down.length >= majority(replicaCount))
+  const canElect = affected.every(
+    ({ replicaCount, inSyncNeeded }) => replicaCount - down.length >= inSyncNeeded,
+  )
   if (canElect && !situation.isStuck)
     return {
       title: `${subject(down, 'is', 'are')} down. Electing new leaders…`,
@@ -78,7 +83,9 @@ const noLeader: Rule = (situation) => {
     title: `${plural(count, 'partition')} cannot store records.`,
     lead: [
       down.length > 0 && `${subject(down, 'is', 'are')} down.`,
-      `A partition needs a leader and a majority of its replicas in sync.`,
+      affected.some(isStrict)
+        ? 'A partition needs a leader, and as many replicas in sync as the `minInSync` of its topic.'
+        : 'A partition needs a leader and a majority of its replicas in sync.',
       count < situation.partitionCount && 'Writes to the other partitions continue.',
       restartText(situation),
     ],
@@ -203,8 +210,8 @@ function toleranceText({ brokers, copies }: Cluster): string {
   const isHealthy = brokers.every(isWell)
   const voters = brokers.filter(({ voter }) => voter)
   // In a healthy cluster, a replica is out of sync only for the moment of an election.
-  const spareOf = ({ replicaCount, inSyncCount }: Cluster['copies'][number]) =>
-    (isHealthy ? replicaCount : inSyncCount) - majority(replicaCount)
+  const spareOf = ({ replicaCount, inSyncCount, inSyncNeeded }: Cluster['copies'][number]) =>
+    (isHealthy ? replicaCount : inSyncCount) - inSyncNeeded
   const votersSpare = voters.filter(isWell).length - majority(voters.length)
   const spare = Math.min(votersSpare, ...copies.map(spareOf))
   if (spare > 0)
@@ -214,7 +221,9 @@ function toleranceText({ brokers, copies }: Cluster): string {
   if (!isHealthy && scope !== '')
     return `Another failure could stop writes to up to ${plural(exposed, 'partition')}.`
   if (!isHealthy) return 'Another failure would stop writes.'
-  return `A failure would stop writes${scope}: it takes three replicas to survive one.`
+  return copies.some((each) => isStrict(each) && spareOf(each) <= 0)
+    ? `A failure would stop writes${scope}, because \`minInSync\` asks for all replicas.`
+    : `A failure would stop writes${scope}: it takes three replicas to survive one.`
 }
 
 function restartText(situation: Situation): string {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { Call } from '../../src/snippets/call.ts'
 import { curlOf } from '../../src/snippets/curl.ts'
-import { majority } from '../../src/types/majority.ts'
+import { inSyncNeeded, majority } from '../../src/types/majority.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
@@ -119,7 +119,8 @@ function MoveReplicas({
   const toggle = (id: string) =>
     setBrokers(brokers.includes(id) ? brokers.filter((each) => each !== id) : [...brokers, id])
   const isSame = brokers.length === state.voters.length && brokers.every((id) => state.voters.includes(id))
-  const spare = brokers.length - majority(brokers.length)
+  const minInSync = state.inSyncNeeded > majority(state.voters.length) ? state.inSyncNeeded : undefined
+  const spare = brokers.length - inSyncNeeded(brokers.length || 1, minInSync)
   const move = async (): Promise<void> => {
     await body(
       api.PUT('/v1/topics/{topic}/partitions/{partition}/replicas', {

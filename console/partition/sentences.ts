@@ -122,9 +122,11 @@ export function phaseCards(state: Paxos, slotsPerSecond: number | undefined): Ph
     ? 'Runs once per batch of records.'
     : `Runs once per batch, now ${decimalText(slotsPerSecond)} times a second.`
   const accept =
-    inSync < voters.length && inSync === majority(voters.length)
-      ? `Continues with ${quorumText(state)} replicas. Writes would stop if one more failed.`
-      : `${pace} A batch is chosen when ${quorumText(state)} disks have it.`
+    inSync < state.inSyncNeeded
+      ? `Stopped: writes need ${state.inSyncNeeded} replicas in sync, and there ${inSync === 1 ? 'is' : 'are'} ${inSync}.`
+      : inSync < voters.length && inSync === state.inSyncNeeded
+        ? `Continues with ${inSync} of ${voters.length} replicas. Writes would stop if one more failed.`
+        : `${pace} A batch is chosen when ${quorumText(state)} disks have it.`
   const synchronize = [
     behind.length > 0 &&
       `${upperFirst(brokersText(behind))} ${behind.length === 1 ? 'is' : 'are'} catching up.`,

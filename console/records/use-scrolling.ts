@@ -1,4 +1,4 @@
-import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { setView } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { positionText } from './address.ts'
@@ -33,7 +33,14 @@ export function useScrolling(tail: TailControl, snapshot: Snapshot, isNarrow: bo
       ...(wantsMore && { wanted: Math.max(tail.wanted, snapshot.found + PAGE_ROWS) }),
     })
   }
-  useLayoutEffect(report, [isNarrow])
+  // A taller window needs more rows.
+  const [height, setHeight] = useState(0)
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() => setHeight(ref.current?.clientHeight ?? 0))
+    observer.observe(ref.current!)
+    return () => observer.disconnect()
+  }, [])
+  useLayoutEffect(report, [isNarrow, height])
   useLayoutEffect(() => void (tail.isLive && !tail.isHeld && ref.current?.scrollTo(0, 0)), [tail.isHeld])
   // Rows that leave the ring above must not move the ones in view.
   const droppedBefore = useRef(dropped)

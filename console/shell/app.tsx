@@ -4,7 +4,7 @@ import { useErrorBoundary } from 'preact/hooks'
 import { needsLogin } from '../api/caller.ts'
 import { problemIn } from '../api/client.ts'
 import { currentBroker, HOME, isOffline } from '../api/connection.ts'
-import '../api/streams.ts'
+import { isSocketDown } from '../api/streams.ts'
 import { PageHead } from '../ui/layout.tsx'
 import { ROOT } from '../ui/links.ts'
 import { path, type ScreenProps } from '../ui/router.ts'
@@ -38,6 +38,8 @@ function ConnectionLine() {
     <div class="connection" role="status">
       {isOffline.value ? (
         <p class="lost">No broker responds. The page shows its last data, and keeps trying.</p>
+      ) : isSocketDown.value && !needsLogin.value ? (
+        <p class="lost">The WebSocket does not connect, so live data is old. A proxy must forward /v1/ws.</p>
       ) : (
         currentBroker.value !== HOME && (
           <p>
@@ -53,16 +55,22 @@ function CurrentScreen() {
   const [error] = useErrorBoundary() as [unknown, unknown]
   const screen = currentScreen()
   if (error !== undefined) return <ProblemNote problem={problemIn(error)} />
-  if (screen === undefined)
+  const params = screen && paramsOf(screen)
+  if (screen === undefined || params === undefined)
     return <PageHead title="There is no such page" lead={<a href={ROOT}>Go to the overview</a>} />
   if (needsLogin.value && screen.isStandalone !== true) return <LoginScreen />
   const Component = components.value.get(screen)
-  const params =
-    screen.path
-      .exec(screenPath())
-      ?.slice(1)
-      .map((part: string | undefined) => decodeURIComponent(part ?? '')) ?? []
   return Component === undefined ? <Waiting /> : <Component params={params} />
+}
+
+/** Undefined if the path has a malformed escape. */
+function paramsOf(screen: Screen): string[] | undefined {
+  const [, ...parts] = screen.path.exec(screenPath())!
+  try {
+    return parts.map((part: string | undefined) => decodeURIComponent(part ?? ''))
+  } catch {
+    return undefined
+  }
 }
 
 async function load(screen: Screen | undefined): Promise<void> {

@@ -28,7 +28,8 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [topic, setTopic] = useState('')
   const [count, setCount] = useState('1')
   const [retentionMs, setRetentionMs] = useState<number | null>(null)
-  const body = { partitions: Number(count), ...(retentionMs !== null && { config: { retentionMs } }) }
+  // The broker compares an existing topic only with the settings that are given.
+  const body = { partitions: Number(count), config: { retentionMs } }
   const isName = TOPIC_NAME.test(topic)
   const create = async (): Promise<void> => {
     await api.PUT('/v1/topics/{topic}', { params: { path: { topic } }, body })

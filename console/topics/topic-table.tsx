@@ -4,8 +4,9 @@ import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { LeaderCells } from '../ui/brokers.tsx'
 import { Spark } from '../ui/charts.tsx'
-import { bytesText, countText, decimalText } from '../ui/format.ts'
+import { bytesText, countText, decimalText, durationText } from '../ui/format.ts'
 import { topicLink } from '../ui/links.ts'
+import { rateSeries } from '../ui/rate-series.ts'
 import { retentionText } from './sentences.ts'
 
 const REFRESH_MS = 5_000
@@ -13,14 +14,16 @@ const REFRESH_MS = 5_000
 const QUERY_LENGTH_MAX = 6_000
 
 export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'][] }) {
-  const histories = useHistories(topics.map(({ name }) => name).sort())
+  const history = useHistory(topics.map(({ name }) => name).sort())
   return (
     <table class="topic-table">
       <thead>
         <tr>
           <th>Topic</th>
           <th class="leaders">Leaders</th>
-          <th class="wide-only">Last 15 min</th>
+          <th class="wide-only">
+            {history ? `Last ${durationText(history.toMs - history.fromMs)}` : 'Recently'}
+          </th>
           <th class="number">Records/s</th>
           <th class="number">Records</th>
           <th class="number wide-only">Size</th>
@@ -29,7 +32,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
       </thead>
       <tbody>
         {topics.map(({ name, config, stats }) => {
-          const history = histories?.get(name)
+          const values = history?.series.find((series) => series.name === name)?.values
           return (
             <tr key={name}>
               <th scope="row">
@@ -41,9 +44,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
               <td class="leaders">
                 <LeaderCells topic={name} leaders={stats?.leaders ?? []} cellsMax={10} />
               </td>
-              <td class="wide-only">
-                {history && <Spark values={[...history, stats?.recordsPerSecond ?? 0]} width={120} />}
-              </td>
+              <td class="wide-only">{values && <Spark values={values} width={120} />}</td>
               <td class={stats?.recordsPerSecond ? 'number' : 'number faint'}>
                 {decimalText(stats?.recordsPerSecond)}
               </td>
@@ -58,8 +59,8 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
   )
 }
 
-/** The rates of the last 15 minutes, by topic. A page takes one call, unless its names are very long. */
-function useHistories(names: readonly string[]) {
+/** The recent rates, by topic. A page takes one call, unless its names are very long. */
+function useHistory(names: readonly string[]) {
   const load = async (signal: AbortSignal) => {
     // A comma takes three characters in a URL.
     const size = Math.floor(QUERY_LENGTH_MAX / Math.max(...names.map(({ length }) => length + 3)))
@@ -67,8 +68,9 @@ function useHistories(names: readonly string[]) {
       const topics = names.slice(index * size, (index + 1) * size).join()
       return body(api.GET('/v1/rates', { params: { query: { by: 'topic', topics } }, signal }))
     })
-    const series = (await Promise.all(calls)).flatMap((rates) => rates.series)
-    return new Map(series.map(({ name, values }) => [name, values]))
+    const all = await Promise.all(calls)
+    const rates = { ...all[0]!, series: all.flatMap(({ series }) => series) }
+    return rateSeries(rates, Date.parse(rates.to) + rates.stepMs)
   }
   const { data } = useQuery(names.join(), load, REFRESH_MS)
   const last = useRef(data)

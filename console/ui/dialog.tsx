@@ -7,12 +7,14 @@ import { ProblemNote } from './states.tsx'
 interface DialogProps {
   label: string
   class?: string
+  /** A request is under way. Closing would not stop it, and would hide its outcome. */
+  isBusy?: boolean
   onClose: () => void
   children: ComponentChildren
 }
 
 /** A modal dialog, open while it is rendered. Escape and a click outside call `onClose`. */
-export function Dialog({ label, onClose, ...rest }: DialogProps) {
+export function Dialog({ label, isBusy = false, onClose, ...rest }: DialogProps) {
   const ref = useRef<HTMLDialogElement>(null)
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null
@@ -23,12 +25,25 @@ export function Dialog({ label, onClose, ...rest }: DialogProps) {
       opener?.focus()
     }
   }, [])
-  const closeIfOutside = ({ target, clientX: x, clientY: y }: MouseEvent): void => {
+  const close = (event: Event): void => (isBusy ? event.preventDefault() : onClose())
+  const closeIfOutside = (event: MouseEvent): void => {
+    const { target, clientX: x, clientY: y } = event
     const box = ref.current?.getBoundingClientRect()
     if (target === ref.current && box && (x < box.left || x > box.right || y < box.top || y > box.bottom))
-      onClose()
+      close(event)
   }
-  return <dialog ref={ref} aria-label={label} onCancel={onClose} onMouseDown={closeIfOutside} {...rest} />
+  // Browsers ignore the refusal of a second `cancel`, so the key itself is stopped.
+  const holdEscape = (event: KeyboardEvent) => isBusy && event.key === 'Escape' && event.preventDefault()
+  return (
+    <dialog
+      ref={ref}
+      aria-label={label}
+      onCancel={close}
+      onKeyDown={holdEscape}
+      onMouseDown={closeIfOutside}
+      {...rest}
+    />
+  )
 }
 
 interface ConfirmProps {
@@ -68,7 +83,7 @@ export function Confirm({
     action.run()
   }
   return (
-    <Dialog label={title} onClose={onClose}>
+    <Dialog label={title} isBusy={action.isRunning} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
         <h2>{title}</h2>
         {children}
@@ -94,7 +109,9 @@ export function Confirm({
           >
             {verb}
           </Button>
-          <Button onClick={onClose}>{back}</Button>
+          <Button disabled={action.isRunning} onClick={onClose}>
+            {back}
+          </Button>
         </div>
       </form>
     </Dialog>

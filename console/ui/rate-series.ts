@@ -2,10 +2,12 @@ import type { Schemas } from '../api/types.ts'
 
 const WINDOWS_MS = [0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 15].map((minutes) => minutes * 60_000)
 
-/**
- * The points of the chart, up to the present. Its window is as short as the activity allows, so that the first records of a
- * young cluster fill it.
- */
+/** The shortest window that holds data of this age, so that the first records of a young cluster fill a chart. */
+export function windowFor(ageMs: number): number {
+  return WINDOWS_MS.find((windowMs) => windowMs >= ageMs) ?? WINDOWS_MS.at(-1)!
+}
+
+/** The points of a chart, from the first activity up to the present. */
 export function rateSeries(
   rates: Schemas['Rates'],
   nowMs: number,
@@ -15,7 +17,7 @@ export function rateSeries(
   const steps = Array.from(rates.series[0]?.values ?? [], (_, step) => step)
   const firstBusy = steps.find((step) => rates.series.some(({ values }) => values[step]! > 0))
   const ageMs = firstBusy === undefined ? 0 : nowMs - middleOf(firstBusy - 1)
-  const fromMs = nowMs - (WINDOWS_MS.find((windowMs) => windowMs >= ageMs) ?? WINDOWS_MS.at(-1)!)
+  const fromMs = nowMs - windowFor(ageMs)
   // One point lies left of the window, so that the lines reach its edge.
   const shown = steps.filter((step) => middleOf(step + 1) > fromMs)
   return {

@@ -13,7 +13,7 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly type: 'update'; readonly sid: string; readonly update: unknown }
-  | { readonly type: 'disconnected' }
+  | { readonly type: 'connected' | 'disconnected' }
 
 /** A frame of a session (docs/sessions.md). */
 export interface Frame {

@@ -8,7 +8,10 @@ type CreateStream = (request: unknown, link: StreamLink<unknown>) => Stream<unkn
 const post = (message: FromWorker): void => postMessage(message)
 const streams = new Map<unknown, Stream<unknown>>()
 const socket = new Socket({
-  onOpen: () => streams.forEach((stream) => stream.start()),
+  onOpen() {
+    post({ type: 'connected' })
+    streams.forEach((stream) => stream.start())
+  },
   // A request's id is its sid, so an error that has only the id also reaches its stream.
   onFrame(frame, values) {
     const [sid, part] = String(frame['sid'] ?? frame['id']).split('.')

@@ -1,12 +1,13 @@
 import type { ClusterSnapshot, CopiesCount, PartitionSummary } from '../types/events/cluster-events.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
+import { inSyncNeeded } from '../types/majority.ts'
 import { isInternalTopic, type Topic } from '../types/topic.ts'
 import type { LedPartition } from './peer-reports.ts'
 
 /** Above this number, a snapshot only counts the partitions. */
 const LISTED_PARTITIONS_MAX = 200
 
-type TopicSummary = NonNullable<ClusterSnapshot['topics']>[number]
+type TopicSummary = NonNullable<ClusterSnapshot['topics']>[number] & Pick<Topic['config'], 'minInSync'>
 
 /** The leader and the in-sync count of every partition, merged from the reports of the live brokers. */
 export class PartitionStates {
@@ -21,7 +22,7 @@ export class PartitionStates {
     presumedLeader: (group: GroupId) => BrokerId | undefined,
   ) {
     const claims = highestClaims(reports)
-    for (const { name, partitions } of topics) {
+    for (const { name, partitions, config } of topics) {
       if (isInternalTopic(name)) continue
       const summaries = partitions.map(({ group, replicas }): PartitionSummary => {
         const claim = claims.get(group)
@@ -34,7 +35,7 @@ export class PartitionStates {
         for (const broker of lagging) increment(this.laggingCounts, broker)
         return { leader, replicaCount: replicas.length, inSyncCount: leader === undefined ? 0 : inSyncCount }
       })
-      this.#topics.push({ name, partitions: summaries })
+      this.#topics.push({ name, partitions: summaries, minInSync: config.minInSync })
     }
   }
 
@@ -44,7 +45,10 @@ export class PartitionStates {
   ): Pick<ClusterSnapshot, 'topicCount' | 'partitionCount' | 'copies' | 'topics'> {
     const topics = this.#topics.filter(({ name }) => seesTopic(name))
     const partitionCount = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
-    const listed = partitionCount <= LISTED_PARTITIONS_MAX ? topics : undefined
+    const listed =
+      partitionCount <= LISTED_PARTITIONS_MAX
+        ? topics.map(({ name, partitions }) => ({ name, partitions }))
+        : undefined
     return { topicCount: topics.length, partitionCount, copies: countCopies(topics), topics: listed }
   }
 }
@@ -67,12 +71,18 @@ function highestClaims(reports: ReadonlyMap<BrokerId, readonly LedPartition[] | 
 /** The fewest copies come first. */
 function countCopies(topics: readonly TopicSummary[]): CopiesCount[] {
   const counts = new Map<number, number>()
-  for (const { partitions } of topics)
+  for (const { partitions, minInSync } of topics)
     for (const { replicaCount, inSyncCount } of partitions)
-      if (inSyncCount !== undefined) increment(counts, inSyncCount * 256 + replicaCount)
+      if (inSyncCount !== undefined)
+        increment(counts, (inSyncCount << 16) | (replicaCount << 8) | inSyncNeeded(replicaCount, minInSync))
   return [...counts]
     .sort(([one], [other]) => one - other)
-    .map(([key, partitionCount]) => ({ replicaCount: key % 256, inSyncCount: key >> 8, partitionCount }))
+    .map(([key, partitionCount]) => ({
+      replicaCount: (key >> 8) % 256,
+      inSyncCount: key >> 16,
+      inSyncNeeded: key % 256,
+      partitionCount,
+    }))
 }
 
 function increment<Key>(counts: Map<Key, number>, key: Key): void {

@@ -6,7 +6,7 @@ import type { Clock } from '../time/clock.ts'
 import { sharedRun } from '../time/shared-run.ts'
 import { Throttle } from '../time/throttle.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../types/ids.ts'
-import { majority } from '../types/majority.ts'
+import { inSyncNeeded } from '../types/majority.ts'
 import { IMPACTS, type Impact, type MemberStatus, type StopCheck } from '../types/status.ts'
 import { isInternalTopic } from '../types/topic.ts'
 import type { Metadata } from './metadata/metadata.ts'
@@ -64,8 +64,7 @@ export class StopChecks {
     const impactOn = (group: GroupId, isPlaced: boolean, minInSync: number | null): Impact => {
       const impacts = claims.get(group)?.map(([, voters, inSync]): Impact => {
         if (!voters.includes(broker)) return 'none'
-        const spare =
-          inSync.filter((id) => remaining.has(id)).length - Math.max(minInSync ?? 0, majority(voters.length))
+        const spare = inSync.filter((id) => remaining.has(id)).length - inSyncNeeded(voters.length, minInSync)
         return spare < 0 ? 'stops' : spare === 0 ? 'no-spare' : 'spare'
       })
       return impacts?.reduce(worse) ?? (isPlaced ? 'unknown' : 'none')

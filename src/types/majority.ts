@@ -5,3 +5,8 @@ export function majority(voterCount: number): number {
   invariant(voterCount >= 1, 'A configuration has at least one voter.')
   return Math.floor(voterCount / 2) + 1
 }
+
+/** How many replicas must be in sync for a leader to accept records. `minInSync` is the topic's setting. */
+export function inSyncNeeded(voterCount: number, minInSync: number | null | undefined): number {
+  return Math.max(minInSync ?? 0, majority(voterCount))
+}

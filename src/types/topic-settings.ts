@@ -23,7 +23,7 @@ export const TOPIC_SETTINGS = {
     default: null,
     min: 1_000,
     max: UNBOUNDED,
-    nullMeans: 'never',
+    nullMeans: 'no limit',
     doc: 'The age at which records are trimmed.',
   },
   retentionBytes: {
@@ -32,7 +32,7 @@ export const TOPIC_SETTINGS = {
     default: null,
     min: MIB,
     max: UNBOUNDED,
-    nullMeans: 'never',
+    nullMeans: 'no limit',
     doc: 'The size of a partition at which its oldest records are trimmed.',
   },
   cleanup: {

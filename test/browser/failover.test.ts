@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { connect, createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net'
+import { pipeline } from 'node:stream'
 import { test } from 'node:test'
 import { startDev } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
@@ -80,5 +81,53 @@ test('the page outlives the broker that served it', WITH_BROWSER, async (t) => {
     await page.getByRole('heading', { name: 'The state of the cluster is unknown.' }).waitFor()
     await page.getByRole('link', { name: 'Learn Paxos' }).click()
     await page.getByRole('heading', { name: 'Elect a leader' }).waitFor()
+  })
+})
+
+test('the page does not pretend to be live', WITH_BROWSER, async (t) => {
+  const browser = await startBrowser(t)
+  const cluster = await startDev(t, { args: ['--no-restart'] })
+  const { port } = new URL(cluster.broker('1').url)
+  let refusesSockets = false
+  const connections = new Set<Socket>()
+  const proxy = createTcpServer((client) =>
+    client.once('data', (head) => {
+      const isSocket = head.includes('/v1/ws')
+      if (isSocket && refusesSockets) return void client.destroy()
+      if (isSocket) connections.add(client)
+      const broker = connect(Number(port), '127.0.0.1')
+      broker.write(head)
+      pipeline(client, broker, client, () => {})
+    }),
+  ).listen(0, '127.0.0.1')
+  t.after(() => proxy.close())
+  await once(proxy, 'listening')
+  const page = await openPage(
+    t,
+    browser,
+    `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/console/`,
+  )
+  const heading = (name: string) => page.getByRole('heading', { name }).waitFor()
+
+  await t.test('if a proxy refuses only the WebSocket', async () => {
+    await heading('Everything is up.')
+    refusesSockets = true
+    for (const connection of connections) connection.destroy()
+    await heading('The state of the cluster is unknown.')
+    await page.getByText('The WebSocket does not connect').waitFor()
+    refusesSockets = false
+    await heading('Everything is up.')
+  })
+
+  await t.test('if the URLs of the other members lead to another cluster', async () => {
+    await page.route('**/readyz', async (route) => {
+      const response = await route.fetch().catch(() => route.abort())
+      if (response)
+        await route.fulfill({ response, headers: { ...response.headers(), 'synod-cluster': 'another' } })
+    })
+    cluster.kill('1')
+    await page.getByText('No broker responds.').waitFor()
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+    await heading('Broker 1 is down. Writes continue.')
   })
 })

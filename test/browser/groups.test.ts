@@ -72,6 +72,7 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     assert.equal((await status('billing')).lag, 3)
     await confirm('Seek')
     assert.equal((await status('billing')).lag, 2)
+    await page.getByRole('img', { name: /^The lag is 2 records/ }).waitFor()
   })
 
   await t.test('a member is removed, and the group is deleted', async (own) => {
@@ -97,7 +98,8 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
   })
 
   await t.test('a broker may stop unless a partition needs it, and a drain changes that', async () => {
-    await ask(url, 'PUT /v1/topics/single', { partitions: 4, replicationFactor: 1 })
+    // Placement evens out the brokers' loads, so it takes this many for broker 4 to get one for certain.
+    await ask(url, 'PUT /v1/topics/single', { partitions: 9, replicationFactor: 1 })
     await follow('Brokers')
     await follow('Broker 4')
     await see(/Do not stop broker 4 now\. Without it, \d partitions? would not accept writes/)

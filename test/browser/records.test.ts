@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import type { Locator, Page } from 'playwright-core'
 import { startDev } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
-import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { accessibilityFindings, DESKTOP, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 const WAIT_MS = 20_000
@@ -57,6 +57,9 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
     await page.getByRole('button', { name: 'Held 7 new' }).waitFor()
     await page.keyboard.press('Space')
     await page.locator('[aria-rowcount="308"] [aria-rowindex="2"]').waitFor()
+    await page.setViewportSize({ ...DESKTOP, height: 1_400 })
+    await page.locator('[aria-rowindex="32"]').waitFor()
+    await page.setViewportSize(DESKTOP)
   })
 
   await t.test(
@@ -173,6 +176,21 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
       await page.keyboard.press('Control+Enter')
       await dialog.getByText('The record may have been stored.').waitFor()
       await page.unroute('**/records')
+      const json = {
+        code: 'no-leader',
+        status: 503,
+        title: 'No leader',
+        sideEffects: 'none',
+        retryable: true,
+      }
+      await page.route(
+        '**/records',
+        (route) => route.fulfill({ status: 503, contentType: 'application/problem+json', json }),
+        { times: 1 },
+      )
+      await page.keyboard.press('Control+Enter')
+      await dialog.getByText('No leader').waitFor()
+      assert.ok(await dialog.getByText('The record may have been stored.').isVisible())
       await page.keyboard.press('Control+Enter')
       await dialog.getByText('Already stored in partition 0 at offset 4').waitFor()
       await ask(url, 'PATCH /v1/topics/odd', { config: { closed: true } })

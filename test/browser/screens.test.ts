@@ -22,7 +22,7 @@ const SCREENS = {
   'topics/flights#tab=settings': '.topic-settings',
   'topics/flights/0': '.labels text',
   groups: '.row-link',
-  'groups/flights/delays': '.time-chart',
+  'groups/flights/delays': '.group-partitions',
   brokers: '.row-link',
   'brokers/2': '.figures',
   'learn/3': '.labels text',

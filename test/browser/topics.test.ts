@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { execSync } from 'node:child_process'
 import { test } from 'node:test'
+import type { Route } from 'playwright-core'
 
 import { startDev } from '../support/dev-cluster.ts'
 import { within } from '../support/eventually.ts'
@@ -49,13 +50,22 @@ test('the topic list, and the partitions and settings of a topic', WITH_BROWSER,
     await press('Cancel')
 
     await press('Change retentionMs')
-    await press('never')
+    await press('no limit')
     await press('Change')
     await page.getByText('kept forever').waitFor()
     await press('Add partitions')
     await press('Add')
     await page.getByText('in 4 partitions').waitFor()
     assert.equal((await stored()).partitions.length, 4)
+  })
+
+  await t.test('the overview does not promise more than minInSync allows', async () => {
+    await page.goto(`${url}/console/`)
+    await page.getByText('Writes continue if any one broker fails.').waitFor()
+    await ask(url, 'PATCH /v1/topics/flights', { config: { minInSync: 3 } })
+    await page.getByText('A failure would stop writes to 4 partitions, because minInSync').waitFor()
+    await ask(url, 'PATCH /v1/topics/flights', { config: { minInSync: null } })
+    await page.goto(`${url}/console/topics/flights`)
   })
 
   await t.test('the list is sorted, searched and paged by the broker', async () => {
@@ -81,8 +91,26 @@ test('the topic list, and the partitions and settings of a topic', WITH_BROWSER,
     await press('Delete topic')
     assert.ok(await dialog.getByRole('button', { name: 'Delete' }).isDisabled())
     await dialog.getByLabel('Type a100 to confirm').fill('a100')
+    const held = new Promise<Route>(
+      (resolve) =>
+        void page.route('**/a100', (route) =>
+          route.request().method() === 'DELETE' ? resolve(route) : route.continue(),
+        ),
+    )
     await press('Delete')
+    const route = await held
+    for (const key of ['Escape', 'Escape']) await page.keyboard.press(key)
+    assert.ok(
+      await dialog.getByRole('button', { name: 'Cancel' }).isDisabled(),
+      'A change under way cannot be hidden.',
+    )
+    await route.continue()
     await page.getByRole('heading', { name: '100 topics' }).waitFor()
+  })
+
+  await t.test('a malformed link says so', async () => {
+    await page.goto(`${url}/console/topics/100%`)
+    await page.getByRole('heading', { name: 'There is no such page' }).waitFor()
   })
 
   await t.test('the partitions say when they have lost their majority', async () => {

@@ -64,7 +64,9 @@ test('each election has its reason, and the history outlives the brokers that wo
 
   const alone = watch(t, cluster, second)
   await cluster.until(() => assert.equal(alone.snapshot().hasMajority, false))
-  assert.deepEqual(alone.snapshot().copies, [{ replicaCount: 3, inSyncCount: 0, partitionCount: 1 }])
+  assert.deepEqual(alone.snapshot().copies, [
+    { replicaCount: 3, inSyncCount: 0, inSyncNeeded: 2, partitionCount: 1 },
+  ])
   assert.equal(feed.snapshot().hasMajority, true)
 })
 
@@ -119,6 +121,7 @@ test('a snapshot of 20,000 partitions is small, and trusts the higher ballot', (
   const replicas = [1, 2, 3].map(brokerId)
   const topics = Array.from({ length: 20 }, (_topic, number) => ({
     name: `t${number}`,
+    config: { minInSync: null },
     partitions: Array.from({ length: 1_000 }, (_, at) => ({ group: 1 + number * 1_000 + at, replicas })),
   })) as unknown as Topic[]
   const led = (length: number, round: number, inSync: number) =>

@@ -64,7 +64,7 @@ test('the feed of a real cluster', async (t) => {
     const stream = await openStream(each, address(1), key)
     await within(10_000, () => {
       const { copies } = ofType(stream.events(), 'snapshot').at(-1)!
-      assert.deepEqual(copies, [{ replicaCount: 3, inSyncCount: 3, partitionCount: 6 }])
+      assert.deepEqual(copies, [{ replicaCount: 3, inSyncCount: 3, inSyncNeeded: 2, partitionCount: 6 }])
     })
     assert.equal(ofType(stream.events().slice(0, 1), 'snapshot')[0]?.reset, true)
     assert.deepEqual(pluck(ofType(stream.events(), 'topic'), 'topic'), ['orders', 'secret'])

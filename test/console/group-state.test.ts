@@ -36,7 +36,7 @@ const CASES: readonly (readonly [Partial<Group>, state: string, text: RegExp])[]
   [
     { stuckPartitions: 1, partitions: [failing], ...rates(1, 50) },
     'Stuck',
-    /Partition 2 .* 4,336, which has failed 7 times/,
+    /Partition 2 .* 4,336, whose delivery has failed 7 times/,
   ],
   [{ stuckPartitions: 3 }, 'Stuck', /each of 3 partitions/],
   [{ members: 0, fetches: 1, ...rates(0, 0) }, 'Stalled', /not finished a record/],
@@ -67,11 +67,23 @@ test('the sentence of a list speaks only of the groups in it', () => {
 })
 
 test('skipped and repeated records of a seek do not cancel out', () => {
+  const moves = (...counts: number[]) => counts.map((records, partition) => ({ partition, records }))
   assert.equal(
-    seekText([{ records: 5 }, { records: -5 }, { records: 1 }]),
+    seekText(moves(5, -5, 1), { mode: 'ordered' }),
     'The group skips 6 records and delivers 5 records again.',
   )
-  assert.equal(seekText([{ records: 0 }]), 'The group stays where it is.')
+  assert.equal(seekText(moves(0), { mode: 'ordered' }), 'The group stays where it is.')
+  const partitions = [3, 4].map((waiting, partition) => ({
+    partition,
+    waiting,
+    nextOffset: 0,
+    leased: 0,
+    parked: 0,
+  }))
+  assert.equal(
+    seekText(moves(1, 0), { mode: 'queue', partitions }),
+    'The group skips 1 record and gives up 3 records that wait for a retry.',
+  )
 })
 
 test('the chart marks changes in the number of members', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withEvents, type ClusterEvent } from '../../console/api/cluster-state.ts'
 import { historyOf } from '../../console/overview/history.ts'
-import { rateSeries } from '../../console/overview/rate-series.ts'
+import { rateSeries } from '../../console/ui/rate-series.ts'
 import { statusOf, type Situation } from '../../console/overview/status.ts'
 
 type Broker = Situation['brokers'][number]
@@ -11,6 +11,7 @@ const at = (ms: number): string => new Date(ms).toISOString()
 const copies = (inSyncCount: number, partitionCount = 6, replicaCount = 3) => ({
   replicaCount,
   inSyncCount,
+  inSyncNeeded: (replicaCount >> 1) + 1,
   partitionCount,
 })
 const DEAD = { state: 'dead', since: at(1_000), cause: 'process-ended' } as const
@@ -84,6 +85,11 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     situation([{}, DEAD, {}], { copies: [copies(0, 1, 1), copies(2, 5)] }),
     '1 partition cannot store records.',
     /Broker 2 is down.*other partitions continue/,
+  ],
+  [
+    situation([{}, DEAD, {}], { copies: [{ ...copies(2, 1), inSyncNeeded: 3 }, copies(2, 5)] }),
+    '1 partition cannot store records.',
+    /Broker 2 is down.*`minInSync`/,
   ],
   [
     situation([{}, {}, {}], { copies: [copies(1)], isStuck: true }),

@@ -44,6 +44,7 @@ function state(states: readonly Paxos['replicas'][number]['state'][], more: Part
     ballot: BALLOT,
     leader: '3',
     voters: replicas.map(({ broker }) => broker),
+    inSyncNeeded: 2,
     replicas,
     leaderships: [],
     ...more,

@@ -2451,6 +2451,9 @@ type Paxos struct {
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark int64 `json:"highWatermark"`
 
+	// InSyncNeeded Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
+	InSyncNeeded int64 `json:"inSyncNeeded"`
+
 	// Leader Omitted until the replicas elect a leader.
 	Leader *string `json:"leader,omitempty"`
 
@@ -2933,10 +2936,10 @@ type TopicConfig struct {
 	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax int64 `json:"recordBytesMax"`
 
-	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: never.
+	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes"`
 
-	// RetentionMs The age at which records are trimmed. null: never.
+	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs"`
 }
 
@@ -2981,10 +2984,10 @@ type TopicConfigChange struct {
 	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
-	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: never.
+	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: no limit.
 	RetentionBytes *int64 `json:"retentionBytes,omitempty"`
 
-	// RetentionMs The age at which records are trimmed. null: never.
+	// RetentionMs The age at which records are trimmed. null: no limit.
 	RetentionMs *int64 `json:"retentionMs,omitempty"`
 }
 
@@ -11399,14 +11402,16 @@ func (r GetProtectedResourceResponse) ContentType() string {
 
 // GetLiveResponse200Headers the declared response headers of an HTTP 200 response for GetLive
 type GetLiveResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 // GetLiveResponse503Headers the declared response headers of an HTTP 503 response for GetLive
 type GetLiveResponse503Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 type GetLiveResponse struct {
@@ -11561,14 +11566,16 @@ func (r GetMetricsResponse) ContentType() string {
 
 // GetReadyResponse200Headers the declared response headers of an HTTP 200 response for GetReady
 type GetReadyResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 // GetReadyResponse503Headers the declared response headers of an HTTP 503 response for GetReady
 type GetReadyResponse503Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 type GetReadyResponse struct {
@@ -11646,14 +11653,16 @@ func (r GetReadyResponse) ContentType() string {
 
 // GetStartedResponse200Headers the declared response headers of an HTTP 200 response for GetStarted
 type GetStartedResponse200Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 // GetStartedResponse503Headers the declared response headers of an HTTP 503 response for GetStarted
 type GetStartedResponse503Headers struct {
-	RequestId   string
-	SynodBroker string
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
 }
 
 type GetStartedResponse struct {
@@ -20265,6 +20274,13 @@ func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
 			}
 			headers.SynodBroker = value
 		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetLiveResponse503Headers
@@ -20281,6 +20297,13 @@ func ParseGetLiveResponse(rsp *http.Response) (*GetLiveResponse, error) {
 				return nil, err
 			}
 			headers.SynodBroker = value
+		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
 		}
 		response.Headers503 = &headers
 	}
@@ -20430,6 +20453,13 @@ func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
 			}
 			headers.SynodBroker = value
 		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetReadyResponse503Headers
@@ -20446,6 +20476,13 @@ func ParseGetReadyResponse(rsp *http.Response) (*GetReadyResponse, error) {
 				return nil, err
 			}
 			headers.SynodBroker = value
+		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
 		}
 		response.Headers503 = &headers
 	}
@@ -20521,6 +20558,13 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 			}
 			headers.SynodBroker = value
 		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 503:
 		var headers GetStartedResponse503Headers
@@ -20537,6 +20581,13 @@ func ParseGetStartedResponse(rsp *http.Response) (*GetStartedResponse, error) {
 				return nil, err
 			}
 			headers.SynodBroker = value
+		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
 		}
 		response.Headers503 = &headers
 	}

@@ -1,10 +1,11 @@
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { SynodProblem } from '../../../clients/typescript/src/problem.ts'
 import { urlOf, type Call } from '../../../src/snippets/call.ts'
 import { curlOf } from '../../../src/snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../../src/snippets/languages.ts'
 import { produceSnippet } from '../../../src/snippets/produce.ts'
 import { isLoggedIn } from '../../api/caller.ts'
-import { send } from '../../api/client.ts'
+import { problemIn, send } from '../../api/client.ts'
 import { currentBroker } from '../../api/connection.ts'
 import { useAction } from '../../api/hooks.ts'
 import type { Problem, Schemas } from '../../api/types.ts'
@@ -40,7 +41,15 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
     }),
     [revision, baseUrl],
   )
-  const action = useAction(() => store(call))
+  /** The revision that may have been stored. A rejected retry does not change that. */
+  const doubtful = useRef<number>(undefined)
+  const action = useAction(() =>
+    store(call).catch((error: unknown) => {
+      const problem = problemIn(error)
+      if (problem.sideEffects === 'possible') doubtful.current = revision
+      throw doubtful.current === revision ? new SynodProblem({ ...problem, sideEffects: 'possible' }) : error
+    }),
+  )
   // A snippet that the user has run can also use up the key.
   const isKeyUsed = action.result !== undefined || action.problem?.code === 'idempotency-key-reused'
   useLayoutEffect(() => void (isKeyUsed && edit({})), [isKeyUsed])
@@ -50,7 +59,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
     if (mistake === undefined) action.run()
   }
   return (
-    <Dialog label={`Produce to ${topic.name}`} class="produce" onClose={onClose}>
+    <Dialog label={`Produce to ${topic.name}`} class="produce" isBusy={action.isRunning} onClose={onClose}>
       <form
         class="stack"
         onSubmit={submit}
@@ -69,7 +78,9 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
           >
             Produce <kbd aria-hidden="true">{navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} ↵</kbd>
           </Button>
-          <Button onClick={onClose}>Close</Button>
+          <Button disabled={action.isRunning} onClick={onClose}>
+            Close
+          </Button>
         </div>
       </form>
       <div class="produce-side">

@@ -4,7 +4,7 @@ import { Subscriptions } from './subscriptions.ts'
 import { Tail } from './tail.ts'
 
 const TICK_MS = 100
-/** Nobody can read a list whose rows are all replaced at each tick, and drawing it costs the most. */
+/** A list whose rows are all replaced at each tick is unreadable, and costs the most to draw. */
 const FLOOD_TICK_MS = 300
 
 /** Runs a tail in the worker. The page gets a snapshot at each tick and after each command, if it has changed. */

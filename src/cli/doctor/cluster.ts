@@ -148,7 +148,7 @@ function fencedAdvice(isUnderWay: boolean, hasController: boolean): string {
     return 'Do not restart it until the other brokers have a majority. If they are lost, see docs/operations.md#recovering-from-a-lost-majority.'
   return isUnderWay
     ? 'Leave it running. It votes again when it has caught up (docs/operations.md#replacing-a-disk).'
-    : 'Restart it. It copies the data from the other brokers and then votes again (docs/operations.md#replacing-a-disk).'
+    : 'Restart it once every partition has a majority without it. It copies the data from the other brokers and then votes again (docs/operations.md#replacing-a-disk).'
 }
 
 /** Removes a final period, so that the reason fits into another sentence. */

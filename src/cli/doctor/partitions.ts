@@ -1,4 +1,4 @@
-import { majority } from '../../types/majority.ts'
+import { inSyncNeeded } from '../../types/majority.ts'
 import type { PartitionJson } from '../topic-api.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
@@ -97,7 +97,7 @@ function inSyncCount({ inSync, replicas }: PartitionView): number {
 }
 
 function neededCount({ config, replicas }: PartitionView): number {
-  return Math.max(config?.minInSync ?? 0, majority(replicas.length))
+  return inSyncNeeded(replicas.length, config?.minInSync)
 }
 
 function examples(partitions: readonly PartitionView[]): string {

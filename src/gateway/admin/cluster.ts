@@ -1,10 +1,11 @@
+import { z } from '@hono/zod-openapi'
 import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
-import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { jsonResponse, problems, responseHeaders, textResponse } from '../api/responses.ts'
 import type { RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
 import { brokerJson } from './to-json.ts'
@@ -145,6 +146,9 @@ interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
 }
 
 function probe(route: Probe): Endpoint {
+  const headers = responseHeaders.extend({
+    'Synod-Cluster': z.string().describe('The id of the broker’s cluster. Empty until it has joined one.'),
+  })
   return honoEndpoint({
     route: {
       ...route,
@@ -152,8 +156,8 @@ function probe(route: Probe): Endpoint {
       tags: ['management'],
       access: 'public',
       responses: {
-        200: jsonResponse('The check passed.', healthSchema),
-        503: jsonResponse('The check failed. See `reason`.', healthSchema),
+        200: { ...jsonResponse('The check passed.', healthSchema), headers },
+        503: { ...jsonResponse('The check failed. See `reason`.', healthSchema), headers },
         ...problems(),
       },
     },
@@ -164,7 +168,7 @@ function probe(route: Probe): Endpoint {
         isClosing: c.env.closing.aborted,
         isShown,
       })
-      return c.json(body, status)
+      return c.json(body, status, { 'Synod-Cluster': c.env.ports.cluster.clusterId })
     },
   })
 }

@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 
+import { inSyncNeeded } from '../../types/majority.ts'
 import { timeText } from '../records/timestamp.ts'
 import type { BrokerStats } from '../../statistics/port.ts'
 import type { RecentPast } from '../../types/events/recent-past.ts'
@@ -68,6 +69,7 @@ export function paxosJson(
       lagMs: Math.round(replica.lagMs),
     })),
     voters: state.voters.map(({ broker }) => String(broker)),
+    inSyncNeeded: inSyncNeeded(state.voters.length || 1, topic.config.minInSync),
     maxLagMs: topic.config.maxLagMs,
     maxLagSlots: topic.config.maxLagSlots,
     leaderships: state.leaderships.map((leadership) => ({

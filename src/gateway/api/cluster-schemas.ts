@@ -43,6 +43,9 @@ export const paxosSchema = z
     highWatermark: count('The first offset that is not yet readable.'),
     replicas: z.array(replicaSchema),
     voters: z.array(brokerIdSchema('A broker whose replica votes.')).describe('A majority of them decides.'),
+    inSyncNeeded: count(
+      'Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.',
+    ),
     maxLagMs: count('A replica that lags by more milliseconds is not in sync.'),
     maxLagSlots: count('A replica that lags by more slots is not in sync.'),
     leaderships: z

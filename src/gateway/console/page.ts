@@ -20,6 +20,7 @@ export function servedOf({ ports: { cluster }, options }: GatewayContext): Serve
   // Pages need no credentials, and only the console needs the members.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
   return {
+    cluster: cluster.clusterId,
     broker: String(cluster.broker),
     mode: options.console,
     brokers: brokers.map(({ id, publicUrl }) => ({ id: String(id), url: publicUrl })),

@@ -36,6 +36,9 @@ const copies = z
   .strictObject({
     replicaCount,
     inSyncCount: count('The number of replicas that are in sync; 0 without a leader.'),
+    inSyncNeeded: count(
+      'Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.',
+    ),
     partitionCount: count('The number of partitions in this condition.'),
   })
   .openapi('SnapshotCopies')

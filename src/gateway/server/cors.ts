@@ -8,6 +8,7 @@ import type { GatewayContext } from './context.ts'
 const EXPOSED = [
   'Request-Id',
   'Synod-Broker',
+  'Synod-Cluster',
   'Synod-Leader',
   'Synod-Delivery',
   'Synod-Attempt',

@@ -57,6 +57,8 @@ export interface PartitionSummary {
 export interface CopiesCount {
   readonly replicaCount: number
   readonly inSyncCount: number
+  /** With fewer in sync, they accept no records. */
+  readonly inSyncNeeded: number
   readonly partitionCount: number
 }
 

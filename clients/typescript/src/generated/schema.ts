@@ -2249,6 +2249,11 @@ export interface components {
             inSyncCount: number;
             /**
              * Format: int64
+             * @description Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
+             */
+            inSyncNeeded: number;
+            /**
+             * Format: int64
              * @description The number of partitions in this condition.
              */
             partitionCount: number;
@@ -2615,12 +2620,12 @@ export interface components {
         TopicConfig: {
             /**
              * Format: int64
-             * @description The age at which records are trimmed. null: never.
+             * @description The age at which records are trimmed. null: no limit.
              */
             retentionMs: number | null;
             /**
              * Format: int64
-             * @description The size of a partition at which its oldest records are trimmed. null: never.
+             * @description The size of a partition at which its oldest records are trimmed. null: no limit.
              */
             retentionBytes: number | null;
             /**
@@ -2789,12 +2794,12 @@ export interface components {
         TopicConfigChange: {
             /**
              * Format: int64
-             * @description The age at which records are trimmed. null: never.
+             * @description The age at which records are trimmed. null: no limit.
              */
             retentionMs?: number | null;
             /**
              * Format: int64
-             * @description The size of a partition at which its oldest records are trimmed. null: never.
+             * @description The size of a partition at which its oldest records are trimmed. null: no limit.
              */
             retentionBytes?: number | null;
             /**
@@ -3010,6 +3015,11 @@ export interface components {
             replicas: components["schemas"]["Replica"][];
             /** @description A majority of them decides. */
             voters: string[];
+            /**
+             * Format: int64
+             * @description Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
+             */
+            inSyncNeeded: number;
             /**
              * Format: int64
              * @description A replica that lags by more milliseconds is not in sync.
@@ -9732,6 +9742,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9763,6 +9775,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9796,6 +9810,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9827,6 +9843,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9860,6 +9878,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -9891,6 +9911,8 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
+                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
+                    "Synod-Cluster": string;
                     [name: string]: unknown;
                 };
                 content: {

@@ -28,6 +28,7 @@ class Paxos:
         ballot (str): The current ballot.
         chosen (int): The highest slot known to be chosen.
         high_watermark (int): The first offset that is not yet readable.
+        in_sync_needed (int): Writes need this many replicas in sync: a majority, or `minInSync` if that is higher.
         leaderships (list[Leadership]): The last 16 elections that running brokers have seen, newest first.
         log_end (list[SlotRun]): The proposers of the last 64 chosen slots, oldest first. It omits slots that are older
             than all running brokers.
@@ -48,6 +49,7 @@ class Paxos:
     ballot: str
     chosen: int
     high_watermark: int
+    in_sync_needed: int
     leaderships: list[Leadership]
     log_end: list[SlotRun]
     max_lag_ms: int
@@ -73,6 +75,8 @@ class Paxos:
         chosen = self.chosen
 
         high_watermark = self.high_watermark
+
+        in_sync_needed = self.in_sync_needed
 
         leaderships = []
         for leaderships_item_data in self.leaderships:
@@ -115,6 +119,7 @@ class Paxos:
                 "ballot": ballot,
                 "chosen": chosen,
                 "highWatermark": high_watermark,
+                "inSyncNeeded": in_sync_needed,
                 "leaderships": leaderships,
                 "logEnd": log_end,
                 "maxLagMs": max_lag_ms,
@@ -150,6 +155,8 @@ class Paxos:
         chosen = d.pop("chosen")
 
         high_watermark = d.pop("highWatermark")
+
+        in_sync_needed = d.pop("inSyncNeeded")
 
         leaderships = []
         _leaderships = d.pop("leaderships")
@@ -195,6 +202,7 @@ class Paxos:
             ballot=ballot,
             chosen=chosen,
             high_watermark=high_watermark,
+            in_sync_needed=in_sync_needed,
             leaderships=leaderships,
             log_end=log_end,
             max_lag_ms=max_lag_ms,

@@ -31,8 +31,8 @@ class TopicConfig:
         partitioner (TopicConfigPartitioner): The hash that maps a key to a partition. `crc32` matches librdkafka, and
             `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         record_bytes_max (int): The largest record: key, value and headers together.
-        retention_bytes (int | None): The size of a partition at which its oldest records are trimmed. null: never.
-        retention_ms (int | None): The age at which records are trimmed. null: never.
+        retention_bytes (int | None): The size of a partition at which its oldest records are trimmed. null: no limit.
+        retention_ms (int | None): The age at which records are trimmed. null: no limit.
     """
 
     cleanup: TopicConfigCleanup

@@ -33,9 +33,9 @@ class TopicConfigChange:
         partitioner (TopicConfigChangePartitioner | Unset): The hash that maps a key to a partition. `crc32` matches
             librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         record_bytes_max (int | Unset): The largest record: key, value and headers together.
-        retention_bytes (int | None | Unset): The size of a partition at which its oldest records are trimmed. null:
-            never.
-        retention_ms (int | None | Unset): The age at which records are trimmed. null: never.
+        retention_bytes (int | None | Unset): The size of a partition at which its oldest records are trimmed. null: no
+            limit.
+        retention_ms (int | None | Unset): The age at which records are trimmed. null: no limit.
     """
 
     cleanup: TopicConfigChangeCleanup | Unset = UNSET

@@ -179,6 +179,11 @@ public class Paxos {
   @javax.annotation.Nonnull
   private List<String> voters = new ArrayList<>();
 
+  public static final String SERIALIZED_NAME_IN_SYNC_NEEDED = "inSyncNeeded";
+  @SerializedName(SERIALIZED_NAME_IN_SYNC_NEEDED)
+  @javax.annotation.Nonnull
+  private Long inSyncNeeded;
+
   public static final String SERIALIZED_NAME_MAX_LAG_MS = "maxLagMs";
   @SerializedName(SERIALIZED_NAME_MAX_LAG_MS)
   @javax.annotation.Nonnull
@@ -473,6 +478,27 @@ public class Paxos {
   }
 
 
+  public Paxos inSyncNeeded(@javax.annotation.Nonnull Long inSyncNeeded) {
+    this.inSyncNeeded = inSyncNeeded;
+    return this;
+  }
+
+  /**
+   * Writes need this many replicas in sync: a majority, or &#x60;minInSync&#x60; if that is higher.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return inSyncNeeded
+   */
+  @javax.annotation.Nonnull
+  public Long getInSyncNeeded() {
+    return inSyncNeeded;
+  }
+
+  public void setInSyncNeeded(@javax.annotation.Nonnull Long inSyncNeeded) {
+    this.inSyncNeeded = inSyncNeeded;
+  }
+
+
   public Paxos maxLagMs(@javax.annotation.Nonnull Long maxLagMs) {
     this.maxLagMs = maxLagMs;
     return this;
@@ -636,6 +662,7 @@ public class Paxos {
         Objects.equals(this.highWatermark, paxos.highWatermark) &&
         Objects.equals(this.replicas, paxos.replicas) &&
         Objects.equals(this.voters, paxos.voters) &&
+        Objects.equals(this.inSyncNeeded, paxos.inSyncNeeded) &&
         Objects.equals(this.maxLagMs, paxos.maxLagMs) &&
         Objects.equals(this.maxLagSlots, paxos.maxLagSlots) &&
         Objects.equals(this.leaderships, paxos.leaderships) &&
@@ -645,7 +672,7 @@ public class Paxos {
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, answeredBy, ballot, leader, role, promised, accepted, acceptedSlot, chosen, highWatermark, replicas, voters, maxLagMs, maxLagSlots, leaderships, logEnd, additionalProperties);
+    return Objects.hash(topic, partition, answeredBy, ballot, leader, role, promised, accepted, acceptedSlot, chosen, highWatermark, replicas, voters, inSyncNeeded, maxLagMs, maxLagSlots, leaderships, logEnd, additionalProperties);
   }
 
   @Override
@@ -665,6 +692,7 @@ public class Paxos {
     sb.append("    highWatermark: ").append(toIndentedString(highWatermark)).append("\n");
     sb.append("    replicas: ").append(toIndentedString(replicas)).append("\n");
     sb.append("    voters: ").append(toIndentedString(voters)).append("\n");
+    sb.append("    inSyncNeeded: ").append(toIndentedString(inSyncNeeded)).append("\n");
     sb.append("    maxLagMs: ").append(toIndentedString(maxLagMs)).append("\n");
     sb.append("    maxLagSlots: ").append(toIndentedString(maxLagSlots)).append("\n");
     sb.append("    leaderships: ").append(toIndentedString(leaderships)).append("\n");
@@ -688,10 +716,10 @@ public class Paxos {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "leader", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
+    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "leader", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "inSyncNeeded", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "answeredBy", "ballot", "role", "promised", "accepted", "acceptedSlot", "chosen", "highWatermark", "replicas", "voters", "inSyncNeeded", "maxLagMs", "maxLagSlots", "leaderships", "logEnd"));
   }
 
   /**

@@ -61,6 +61,11 @@ public class SnapshotCopies {
   @javax.annotation.Nonnull
   private Long inSyncCount;
 
+  public static final String SERIALIZED_NAME_IN_SYNC_NEEDED = "inSyncNeeded";
+  @SerializedName(SERIALIZED_NAME_IN_SYNC_NEEDED)
+  @javax.annotation.Nonnull
+  private Long inSyncNeeded;
+
   public static final String SERIALIZED_NAME_PARTITION_COUNT = "partitionCount";
   @SerializedName(SERIALIZED_NAME_PARTITION_COUNT)
   @javax.annotation.Nonnull
@@ -111,6 +116,27 @@ public class SnapshotCopies {
   }
 
 
+  public SnapshotCopies inSyncNeeded(@javax.annotation.Nonnull Long inSyncNeeded) {
+    this.inSyncNeeded = inSyncNeeded;
+    return this;
+  }
+
+  /**
+   * Writes need this many replicas in sync: a majority, or &#x60;minInSync&#x60; if that is higher.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return inSyncNeeded
+   */
+  @javax.annotation.Nonnull
+  public Long getInSyncNeeded() {
+    return inSyncNeeded;
+  }
+
+  public void setInSyncNeeded(@javax.annotation.Nonnull Long inSyncNeeded) {
+    this.inSyncNeeded = inSyncNeeded;
+  }
+
+
   public SnapshotCopies partitionCount(@javax.annotation.Nonnull Long partitionCount) {
     this.partitionCount = partitionCount;
     return this;
@@ -144,12 +170,13 @@ public class SnapshotCopies {
     SnapshotCopies snapshotCopies = (SnapshotCopies) o;
     return Objects.equals(this.replicaCount, snapshotCopies.replicaCount) &&
         Objects.equals(this.inSyncCount, snapshotCopies.inSyncCount) &&
+        Objects.equals(this.inSyncNeeded, snapshotCopies.inSyncNeeded) &&
         Objects.equals(this.partitionCount, snapshotCopies.partitionCount);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(replicaCount, inSyncCount, partitionCount);
+    return Objects.hash(replicaCount, inSyncCount, inSyncNeeded, partitionCount);
   }
 
   @Override
@@ -158,6 +185,7 @@ public class SnapshotCopies {
     sb.append("class SnapshotCopies {\n");
     sb.append("    replicaCount: ").append(toIndentedString(replicaCount)).append("\n");
     sb.append("    inSyncCount: ").append(toIndentedString(inSyncCount)).append("\n");
+    sb.append("    inSyncNeeded: ").append(toIndentedString(inSyncNeeded)).append("\n");
     sb.append("    partitionCount: ").append(toIndentedString(partitionCount)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -177,10 +205,10 @@ public class SnapshotCopies {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("replicaCount", "inSyncCount", "partitionCount"));
+    openapiFields = new HashSet<String>(Arrays.asList("replicaCount", "inSyncCount", "inSyncNeeded", "partitionCount"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("replicaCount", "inSyncCount", "partitionCount"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("replicaCount", "inSyncCount", "inSyncNeeded", "partitionCount"));
   }
 
   /**

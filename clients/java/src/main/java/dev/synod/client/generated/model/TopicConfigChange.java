@@ -282,7 +282,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * The age at which records are trimmed. null: never.
+   * The age at which records are trimmed. null: no limit.
    * minimum: 1000
    * maximum: 9007199254740991
    * @return retentionMs
@@ -303,7 +303,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * The size of a partition at which its oldest records are trimmed. null: never.
+   * The size of a partition at which its oldest records are trimmed. null: no limit.
    * minimum: 1048576
    * maximum: 9007199254740991
    * @return retentionBytes
