@@ -114,7 +114,9 @@ function LagChart({ group }: { group: LoadedGroup }) {
           const timesMs = [...samples.map(({ at }) => Date.parse(at)), toMs]
           const lags = [...samples.map(({ lag }) => lag), group.lag]
           if (samples.length === 0)
-            return <p class="muted">A chart appears here once a worker asks for records.</p>
+            return (
+              <p class="muted">There are no samples yet. They are taken while workers ask for records.</p>
+            )
           return (
             <TimeChart
               label={`The lag is ${plural(group.lag, 'record')}. Its peak in the last 15 minutes was ${countText(Math.max(...lags))}.`}

@@ -69,10 +69,10 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
         onChange={setCount}
       />
       <div class="field">
-        <span>Delete old records</span>
+        <span>Retention</span>
         <SettingInput
           name="retentionMs"
-          label="Delete old records"
+          label="Retention"
           value={retentionMs}
           onChange={(value) => setRetentionMs(value as number | null)}
         />

@@ -27,7 +27,7 @@ test('the topic list, and the partitions and settings of a topic', WITH_BROWSER,
     assert.ok(await dialog.getByRole('button', { name: 'Create' }).isDisabled())
     await dialog.getByLabel('Name').fill('flights')
     await dialog.getByLabel('Partitions').fill('3')
-    await press('after')
+    await press('up to')
     assert.deepEqual(await accessibilityFindings(page), [])
     await press('Create')
     await page.getByText('0 records in 3 partitions, kept for 7 days.').waitFor()

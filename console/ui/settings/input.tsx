@@ -5,8 +5,8 @@ import { mistakeIn, settingOf, valueText, type SettingName, type SettingValue } 
 
 /** For settings that allow null: the word before the input, and the value that it starts with. */
 const INSTEAD_OF_NULL: Partial<Record<SettingName, readonly [string, SettingValue]>> = {
-  retentionMs: ['after', 7 * 86_400_000],
-  retentionBytes: ['at', 1e9],
+  retentionMs: ['up to', 7 * 86_400_000],
+  retentionBytes: ['up to', 1e9],
   minInSync: ['at least', 2],
   attemptsMax: ['at most', 5],
   deadLetterTopic: ['copy them to', ''],
