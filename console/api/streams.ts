@@ -3,7 +3,7 @@ import type { FromWorker, ToWorker } from '../worker/protocol.ts'
 import type { StreamKinds } from '../worker/streams.ts'
 import { callerId, needsLogin } from './caller.ts'
 import { token } from './client.ts'
-import { currentBroker, findBroker, HOME, isVisible } from './connection.ts'
+import { currentBroker, findBroker, HOME, isOffline, isVisible } from './connection.ts'
 
 /** The build fills this in. */
 declare const WORKER_URL: string
@@ -30,8 +30,11 @@ worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
   if (data.type === 'update') return listeners.get(data.sid)?.(data.update as never)
   if (data.type === 'disconnected') {
     downTimer ??= setTimeout(() => (isSocketDown.value = true), SOCKET_DOWN_MS)
-    return void findBroker()
-  }
+    void findBroker()
+  } else forgetOutage()
+}
+
+function forgetOutage(): void {
   clearTimeout(downTimer)
   downTimer = undefined
   isSocketDown.value = false
@@ -39,7 +42,9 @@ worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
 
 effect(() => {
   const broker = currentBroker.value
-  const isWanted = isVisible.value && callerId.value !== undefined && !needsLogin.value
+  // While no broker responds, the probes do the retrying, so the socket opens as soon as one is back.
+  const isWanted = isVisible.value && !isOffline.value && callerId.value !== undefined && !needsLogin.value
+  if (!isWanted) forgetOutage()
   const target = { url: broker.url, caller: callerId.value, token: broker === HOME ? undefined : token.value }
   post({ type: 'connect', target: isWanted ? target : undefined })
 })

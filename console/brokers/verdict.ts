@@ -25,7 +25,7 @@ export function verdictOn(
     return {
       title: `Broker ${id} is fenced and does not vote.`,
       tone: 'trouble',
-      text: fencedAdvice(broker, hasController && check?.safe === true),
+      text: fencedAdvice(broker, hasController, check),
     }
   if (state === 'dead') return { title: `Broker ${id} is down.`, tone: 'trouble', text: downText(check) }
   if (state === 'draining')
@@ -99,10 +99,10 @@ function remedy({ id }: Broker, { examples, partitions }: Check, all: readonly B
 }
 
 /** Only a majority can restore the broker's votes. Without one, a restart could discard the newest remaining copy. */
-function fencedAdvice({ pendingStore }: Broker, isSafe: boolean): string {
-  if (!isSafe) return 'Do not restart it until every partition has a majority without it.'
+function fencedAdvice({ pendingStore }: Broker, hasController: boolean, check: Check | undefined): string {
+  if (!hasController) return 'Do not restart it until the other brokers have a majority.'
   return pendingStore === undefined
-    ? 'Restart it. It then copies the data from the other brokers, and votes again.'
+    ? `Restart it${check?.safe === true ? '' : ' once every partition has a majority without it'}. It then copies the data from the other brokers, and votes again.`
     : 'Leave it running. It votes again when it has caught up.'
 }
 

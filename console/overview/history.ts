@@ -58,9 +58,20 @@ export function historyOf(events: readonly ClusterEvent[]): Line[] {
   }
   const isCut = events.filter((event) => 'partition' in event).length >= KEPT_MAX
   return groups
-    .map((group) => ({ time: group.at(group[0].type === 'broker' ? 0 : -1)!.time, ...lineOf(group, isCut) }))
+    .map((group) => ({
+      time: group.at(group[0].type === 'broker' ? 0 : -1)!.time,
+      ...lineOf(distinct(group), isCut),
+    }))
     .reverse()
     .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
+}
+
+/** A line names each topic or partition once, with its latest event. */
+function distinct(group: Group<ClusterEvent>): Group<ClusterEvent> {
+  const subjectOf = (event: ClusterEvent) =>
+    'topic' in event ? `${event.topic}/${'partition' in event ? event.partition : ''}` : event
+  const [first, ...others] = new Map(group.map((event) => [subjectOf(event), event])).values()
+  return [first!, ...others]
 }
 
 /** Events with the same key can share a line. */

@@ -1,10 +1,11 @@
 import { useState } from 'preact/hooks'
 import type { Call } from '../../src/snippets/call.ts'
 import { curlOf } from '../../src/snippets/curl.ts'
-import { inSyncNeeded, majority } from '../../src/types/majority.ts'
+import { inSyncNeeded } from '../../src/types/majority.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
+import { useQuery } from '../api/hooks.ts'
 import { SERVED } from '../api/served.ts'
 import { BrokerMark } from '../ui/brokers.tsx'
 import { Button } from '../ui/controls.tsx'
@@ -119,8 +120,10 @@ function MoveReplicas({
   const toggle = (id: string) =>
     setBrokers(brokers.includes(id) ? brokers.filter((each) => each !== id) : [...brokers, id])
   const isSame = brokers.length === state.voters.length && brokers.every((id) => state.voters.includes(id))
-  const minInSync = state.inSyncNeeded > majority(state.voters.length) ? state.inSyncNeeded : undefined
-  const spare = brokers.length - inSyncNeeded(brokers.length || 1, minInSync)
+  const topic = useQuery(state.topic, (signal) =>
+    body(api.GET('/v1/topics/{topic}', { params: { path: { topic: state.topic } }, signal })),
+  ).data
+  const spare = brokers.length - inSyncNeeded(brokers.length || 1, topic?.config.minInSync)
   const move = async (): Promise<void> => {
     await body(
       api.PUT('/v1/topics/{topic}/partitions/{partition}/replicas', {

@@ -108,6 +108,8 @@ export function LogEnd(props: ReplicasProps) {
     <Section title="The end of the log" aside="Filled: chosen. Outlined: accepted. Colour: who proposed it.">
       <div class="log-end">
         {rowsOf(props).map(({ broker, isDown, progress }) => {
+          // A learner starts with an empty log.
+          if (progress?.state === 'learner') seen.delete(broker)
           const reported = progress?.acceptedSlot ?? 0
           const proposed = isDown ? logEnd.findLast(({ proposer }) => proposer === broker)?.lastSlot : 0
           const last = Math.max(reported, proposed ?? 0, seen.get(broker) ?? 0)

@@ -38,7 +38,7 @@ function ConnectionLine() {
     <div class="connection" role="status">
       {isOffline.value ? (
         <p class="lost">No broker responds. The page shows its last data, and keeps trying.</p>
-      ) : isSocketDown.value && !needsLogin.value ? (
+      ) : isSocketDown.value ? (
         <p class="lost">The WebSocket does not connect, so live data is old. A proxy must forward /v1/ws.</p>
       ) : (
         currentBroker.value !== HOME && (

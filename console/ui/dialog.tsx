@@ -25,7 +25,7 @@ export function Dialog({ label, isBusy = false, onClose, ...rest }: DialogProps)
       opener?.focus()
     }
   }, [])
-  const close = (event: Event): void => (isBusy ? event.preventDefault() : onClose())
+  const close = (event: Event): void => (isBusy && event.cancelable ? event.preventDefault() : onClose())
   const closeIfOutside = (event: MouseEvent): void => {
     const { target, clientX: x, clientY: y } = event
     const box = ref.current?.getBoundingClientRect()

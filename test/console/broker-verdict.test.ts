@@ -76,7 +76,7 @@ test('a broker that is down or fenced gets advice instead', () => {
   )
   assert.match(sentence(fenced, {}), /is fenced and does not vote\. Restart it\./)
   assert.match(sentence(fenced, {}, false), /Do not restart it/)
-  assert.match(sentence(fenced, { safe: false }), /Do not restart it/)
+  assert.match(sentence(fenced, { safe: false }), /Restart it once every partition has a majority/)
   assert.match(sentence(brokers({ state: 'fenced', pendingStore: 'a' }), {}), /Leave it running/)
 })
 

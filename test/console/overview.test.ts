@@ -164,7 +164,7 @@ test('the first sentence names the worst state, what it means, and what to do', 
 })
 
 test('the history groups like events, newest first, and links to the slowest election', () => {
-  const many = [5, 6, 7, 8, 9].map((partition) => election(partition, 400 + partition, '3'))
+  const many = [5, 6, 7, 8, 9, 9].map((partition) => election(partition, 400 + partition, '3'))
   const lines = historyOf([...FAILOVER, ...many, election(2, 60_000)])
   assert.deepEqual(
     lines.map(({ text }) => text.map((part) => (typeof part === 'string' ? part : part.text)).join('')),

@@ -48,7 +48,9 @@ function holds({ comparison, operand }: Term, found: string): boolean {
 
 /** NaN if a number is compared with text, so that `delay>60` does not match `"delay":null`. */
 function compare(value: string, operand: string): number {
-  if (!NUMBER.test(operand)) return value === operand ? 0 : value < operand ? -1 : 1
+  // An id such as 123e4567 is also a number, but too large to compute with.
+  if (value === operand) return 0
+  if (!NUMBER.test(operand)) return value < operand ? -1 : 1
   if (!NUMBER.test(value)) return Number.NaN
   const difference = Number(value) - Number(operand)
   // Two long ids can round to the same floating-point number.

@@ -32,6 +32,10 @@ test('a record matches if all terms hold', () => {
     '"key":inner "a b":1.5 lit',
   ]
   for (const filter of matching) assert.ok(matches(termsOf(filter), RECORD), filter)
+  assert.ok(
+    matches(termsOf('key:123e4567'), { ...RECORD, key: '123e4567' }),
+    'This id reads as an infinite number.',
+  )
   const others = [
     'delay>75',
     'delay>60 origin:PHX',
