@@ -46,12 +46,13 @@ test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_S
       ...NO_MUTANT,
       swarm: { brokerCount: 3, dataLoss, bitFlipEveryMs: Infinity, offlineCorruptionsMax: 0 },
     }
-    const losses = new Set<string>()
-    for (const seed of seedsFrom(1, 3)) {
+    // Not every seed gets as far as a loss, and which ones do changes with any timing in the broker.
+    let losses = 0
+    for (const seed of seedsFrom(1, 20)) {
       const report = await runBrokers(seed, { mutant: faulty })
       assert.equal(report.violation?.message, undefined, `seed ${seed}, ${dataLoss}`)
-      for (const name of report.injected) losses.add(name)
+      if ([...report.injected].includes(dataLoss) && ++losses === 2) break
     }
-    assert.ok(losses.has(dataLoss), `No seed injected '${dataLoss}'.`)
+    assert.equal(losses, 2, `Too few seeds injected '${dataLoss}'.`)
   }
 })
