@@ -8,6 +8,8 @@ import { countWord, failoverOf } from './words.ts'
 /** For this long, the overview still mentions a failure that is over. */
 export const RECENT_MS = 120_000
 
+const SPACE_ADVICE = 'Free some space, shorten the retention of a topic, or add a broker.'
+
 export interface Situation extends Cluster {
   readonly nowMs: number
   /** Some partitions have been unable to store records for longer than an election takes. */
@@ -93,6 +95,16 @@ const noLeader: Rule = (situation) => {
   }
 }
 
+const noSpace: Rule = ({ brokers }) => {
+  const alive = brokers.filter(({ state }) => state === 'alive')
+  if (alive.length === 0 || alive.some(({ disk }) => disk !== 'full')) return undefined
+  return {
+    title: 'Writes have stopped. The disks are nearly full.',
+    lead: ['Stored records can still be read.', SPACE_ADVICE],
+    isStopped: true,
+  }
+}
+
 const brokerDown: Rule = (situation) => {
   const down = downOf(situation)
   if (down.length === 0) return undefined
@@ -147,13 +159,15 @@ const lagging = brokerRule(
   },
 )
 
-const fullDisk = brokerRule(
-  ({ disk }) => disk === 'full',
-  (brokers) => [
-    `${subject(brokers, 'is', 'are')} running out of disk space.`,
-    'Free some space, shorten the retention of a topic, or add a broker.',
-  ],
-)
+const fullDisk: Rule = (situation) => {
+  const brokers = situation.brokers.filter(({ disk }) => disk === 'full')
+  if (brokers.length === 0) return undefined
+  return {
+    title: `${subject(brokers, 'is', 'are')} running out of disk space.`,
+    lead: ['A partition rejects writes if none of its replicas has space.', SPACE_ADVICE],
+    broker: brokers[0]?.id,
+  }
+}
 
 const operation: Rule = (situation) => {
   const [first, ...others] = situation.operations
@@ -187,7 +201,7 @@ function healthy(situation: Situation): Status {
 }
 
 /** Worst first. */
-const RULES = [noMajority, noLeader, brokerDown, fenced, stalledDisk, lagging, fullDisk, operation]
+const RULES = [noMajority, noLeader, noSpace, brokerDown, fenced, stalledDisk, lagging, fullDisk, operation]
 
 export function statusOf(situation: Situation): Status {
   return RULES.map((rule) => rule(situation)).find(Boolean) ?? healthy(situation)

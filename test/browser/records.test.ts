@@ -105,7 +105,10 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
       await page.keyboard.press('l')
       const other = await openPage(t, browser, await clipboardOf(page), { timezoneId: 'Asia/Tokyo' })
       await untilText(panelOf(other), /ballot/)
-      assert.equal(await panelOf(other).innerText(), await panel.innerText())
+      // The first panel says "Copied" for a moment.
+      await within(WAIT_MS, async () =>
+        assert.equal(await panelOf(other).innerText(), await panel.innerText()),
+      )
       await other.keyboard.press('u')
       await untilText(panelOf(other), / UTC · /)
       await page.keyboard.press('Escape')

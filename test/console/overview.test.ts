@@ -102,6 +102,11 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     /2 partitions wait/,
   ],
   [
+    situation([{ disk: 'full' }, DEAD, { disk: 'full' }], WORSE),
+    'Writes have stopped. The disks are nearly full.',
+    /still be read. Free some/,
+  ],
+  [
     situation([{ disk: 'full' }, DEAD, {}], { ...WORSE, events: FAILOVER, dev: { restartAfterMs: 5_000 } }),
     'Broker 2 is down. Writes continue.',
     /^Its 2 partitions had new leaders within 381 ms.*Another failure would stop writes\. .*restarts after 5 s/,
