@@ -96,7 +96,7 @@ async function* withFileTimes(events: AsyncIterable<TestEvent>): AsyncGenerator<
 // Many tests wait for timers, so two cores can run more than two files. A long test starts several processes.
 const concurrency = Number(options.concurrency ?? (isShortSuite ? 4 : 3))
 await pipeline(
-  run({ files: [...nameByFile.keys()], concurrency, timeout: 900_000 }),
+  run({ files: [...nameByFile.keys()], concurrency, timeout: 1_800_000 }),
   withFileTimes,
   new spec(),
   process.stdout,

@@ -8,7 +8,8 @@ type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<Ru
 
 /** The short suite sets FEW_SEEDS. It runs one seed in fifty and skips the other simulator tests. */
 const areFew = process.env['FEW_SEEDS'] !== undefined
-const timeout = 900_000
+/** In CI, the simulators get only idle CPU time until the other tests have ended. */
+const timeout = 1_800_000
 
 export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with FEW_SEEDS' : false
 const LONG = { skip: SKIPPED_WITH_FEW_SEEDS, timeout }
