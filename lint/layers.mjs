@@ -1,4 +1,4 @@
-const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts']
+const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts', 'limits/pool.ts']
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 
 // Each step of the gateway may import the steps before it.
@@ -51,6 +51,7 @@ export const LAYERS = {
   access: BASE,
   jwt: [...BASE, 'access', 'observability'],
   limits: [...BASE, 'access'],
+  'limits/pool.ts': ['types', 'errors.ts'],
   audit: [...BASE, 'observability'],
 
   paxos: ['types'],

@@ -1,5 +1,5 @@
 import type { Timer, Timers } from '../time/clock.ts'
-import { networkOf } from '../types/network-of.ts'
+import { networkOf } from '../types/holder.ts'
 import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000

@@ -1,6 +1,6 @@
 import { ANONYMOUS, type Principal } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
-import { networkOf } from '../types/network-of.ts'
+import { networkOf, strangerAt, type Holder } from '../types/holder.ts'
 import { sleep } from '../time/clock.ts'
 import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
 
@@ -37,6 +37,16 @@ export class Meter {
   get callerId(): string {
     const { id, isOpen } = this.principal
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
+  }
+
+  /** To whom pools charge this request or connection. */
+  get holder(): Holder {
+    const { id, identity, issuer, grants } = this.principal
+    if (id === ANONYMOUS) return strangerAt(this.#address)
+    const isAdmin = grants.includes('admin')
+    if (issuer !== undefined) return { group: `issuer:${issuer.name}`, caller: id, isAdmin }
+    const subject = identity.kind === 'token' ? identity.subject : undefined
+    return { group: id, caller: subject ?? networkOf(this.#address), isAdmin }
   }
 
   /** Errors: 'rate-limited' if the bucket is empty. */

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 import { BlockList, isIP } from 'node:net'
 
-const MAPPED_IPV4 = '::ffff:'
+import { plainAddress } from '../../types/holder.ts'
+
 /** `BlockList.check` takes about a microsecond, so its results are cached. */
 const VERDICTS_MAX = 10_000
 
@@ -26,12 +27,12 @@ export class ClientAddresses {
    * address that is not a trusted proxy, and the client may have made up the rest.
    */
   of({ socket, headers }: IncomingMessage): string {
-    let address = plain(socket.remoteAddress ?? '')
+    let address = plainAddress(socket.remoteAddress ?? '')
     const forwarded = this.#hasProxies ? headers['x-forwarded-for'] : undefined
     if (typeof forwarded !== 'string') return address
     for (const hop of forwarded.split(',').reverse()) {
       if (!this.#isTrusted(address)) break
-      const earlier = plain(withoutPort(hop.trim()))
+      const earlier = plainAddress(withoutPort(hop.trim()))
       if (isIP(earlier) === 0 || earlier.includes('%')) break
       address = earlier
     }
@@ -50,13 +51,6 @@ export class ClientAddresses {
 
 export function withoutPort(address: string): string {
   return /^\[(.*)\]|^([\d.]+):\d+$/.exec(address)?.slice(1).join('') ?? address
-}
-
-/** A listener on `::` reports IPv4 clients as ::ffff:10.0.0.1. */
-function plain(address: string): string {
-  return address.startsWith(MAPPED_IPV4) && address.includes('.')
-    ? address.slice(MAPPED_IPV4.length)
-    : address
 }
 
 function familyOf(address: string): 'ipv4' | 'ipv6' {

@@ -1,0 +1,33 @@
+export const ANONYMOUS_GROUP = 'anonymous'
+
+/** The caller to which a pool charges what a request or a connection holds. It is plain JSON. */
+export interface Holder {
+  /** A key, an issuer, or all anonymous callers. A group can create callers at will, so pools compare groups first. */
+  readonly group: string
+  /** Within the group: the subject of the credentials, or else the client's network. */
+  readonly caller: string
+  /** Administrators have room of their own in each pool. */
+  readonly isAdmin: boolean
+}
+
+/** A client of which only the address is known. */
+export function strangerAt(address: string): Holder {
+  return { group: ANONYMOUS_GROUP, caller: networkOf(address), isAdmin: false }
+}
+
+/** A listener on `::` reports IPv4 clients as ::ffff:10.0.0.1. */
+export function plainAddress(address: string): string {
+  const mapped = '::ffff:'
+  return address.startsWith(mapped) && address.includes('.') ? address.slice(mapped.length) : address
+}
+
+/** Names a client by its address. One IPv6 client usually owns a whole /64 network, and could use a new address for each request. */
+export function networkOf(address: string): string {
+  if (!address.includes(':')) return address
+  const [head = [], tail = []] = address.split('::').map((part) => (part === '' ? [] : part.split(':')))
+  const groups = [...head, ...Array<string>(Math.max(0, 8 - head.length - tail.length)).fill('0'), ...tail]
+  return `${groups
+    .slice(0, 4)
+    .map((group) => Number.parseInt(group, 16).toString(16))
+    .join(':')}::/64`
+}
