@@ -17,10 +17,8 @@ x-settings: &settings
   SYNOD_PUBLIC_HOST: 0.0.0.0
   SYNOD_PUBLIC_TLS_CERT_FILE: /etc/synod/tls.pem
   SYNOD_PUBLIC_TLS_KEY_FILE: /etc/synod/tls.key
+  # The brokers encrypt their own traffic with the cluster secret.
   SYNOD_INTERNAL_HOST: 0.0.0.0
-  SYNOD_INTERNAL_TLS_CERT_FILE: /etc/synod/tls.pem
-  SYNOD_INTERNAL_TLS_KEY_FILE: /etc/synod/tls.key
-  SYNOD_INTERNAL_TLS_CA_FILE: /etc/synod/ca.pem
   SYNOD_MANAGEMENT_PORT: 9090
 
 x-broker: &broker

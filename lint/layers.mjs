@@ -49,7 +49,7 @@ export const LAYERS = {
   'config.ts': [...BASE, 'config'],
 
   access: BASE,
-  jwt: [...BASE, 'access', 'observability'],
+  jwt: [...BASE, 'access', 'observability', 'listener/trust-anchors.ts'],
   limits: [...BASE, 'access'],
   'limits/pool.ts': ['types', 'errors.ts'],
   audit: [...BASE, 'observability'],
@@ -104,7 +104,14 @@ export const LAYERS = {
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'snippets', 'version.ts'],
   gateway: [...BASE, 'access', 'limits', 'listener', 'observability'],
 
-  cli: ['types', 'access', 'listener/certificates.ts', 'partitioner.ts', 'version.ts'],
+  cli: [
+    'types',
+    'access',
+    'listener/certificates.ts',
+    'listener/trust-anchors.ts',
+    'partitioner.ts',
+    'version.ts',
+  ],
   'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],
   'cli/access/cluster-secret.ts': ['types', 'access', 'cli', 'config.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
 import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
-import { checkPortsDiffer, checkTls } from './config/network-rules.ts'
+import { checkEncryption, checkPortsDiffer, checkTls } from './config/network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './config/values.ts'
@@ -157,6 +157,7 @@ function check(settings: Settings): BrokerConfig {
   for (const proxy of settings.trustedProxies.filter((text) => !isNetwork(text)))
     report(`trustedProxies has '${proxy}', which is neither an IP address nor a network such as 10.1.0.0/16.`)
   checkTls(settings, report)
+  checkEncryption(settings, secrets, report)
   checkPortsDiffer(settings, report)
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
     report(

@@ -7,9 +7,9 @@ clusterSecretFile: /etc/synod/secret
 # For a cluster of several machines, do this before the first start:
 #
 # 1. Give each broker its own brokerId.
-# 2. Copy /etc/synod/secret from the first machine to the others.
-# 3. Run 'synod tls init 10.0.0.1 10.0.0.2 10.0.0.3' once. Copy ca.pem and each broker's two files to /etc/synod/tls on its
-#    machine, and run 'chown -R synod /etc/synod/tls' there.
+# 2. Copy /etc/synod/secret from the first machine to the others. Brokers encrypt their traffic with it.
+# 3. For clients, run 'synod tls init 10.0.0.1 10.0.0.2 10.0.0.3' once. Copy each broker's two files to /etc/synod/tls on its
+#    machine, and run 'chown -R synod /etc/synod/tls' there. Clients need ca.pem.
 # 4. Remove the '#' from the lines below, and put in your addresses.
 #
 # The cluster then rejects all clients until you create its first key:
@@ -23,7 +23,3 @@ clusterSecretFile: /etc/synod/secret
 #    keyFile: /etc/synod/tls/10.0.0.1.key
 #internal:
 #  host: 10.0.0.1
-#  tls:
-#    certFile: /etc/synod/tls/10.0.0.1.pem
-#    keyFile: /etc/synod/tls/10.0.0.1.key
-#    caFile: /etc/synod/tls/ca.pem

@@ -1,9 +1,10 @@
 import type { BrokerConfig } from '../config.ts'
+import { dialWithSecret } from '../listener/secret-tls.ts'
 import type { Logger } from '../observability/logger.ts'
 import { askHello, sendBootstrap } from '../transport/bootstrap-endpoints.ts'
 import type { DialTls } from '../transport/dial.ts'
 import { HttpTransport } from '../transport/http-transport.ts'
-import { isLoopback } from '../types/loopback.ts'
+import { invariant } from '../types/invariant.ts'
 import type { MembershipOptions } from './membership/membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
 import { ownAddress } from './membership/peer-addresses.ts'
@@ -27,7 +28,7 @@ export function buildTransport(
     clusterId,
     secrets: secrets.cluster,
     listenTls: secrets.tls.internal,
-    dialTls: dialTls(config, secrets),
+    dialTls: dialTls(secrets),
     bind: config.internal,
     ownAddress: (port) => ownAddress(config, port),
     isInsecureAllowed: config.insecureInternal,
@@ -47,7 +48,7 @@ export function bootstrapCalls(
   const options = {
     self: config.brokerId,
     secrets: secrets.cluster,
-    tls: dialTls(config, secrets),
+    tls: dialTls(secrets),
     timeoutMs: HELLO_TIMEOUT_MS,
   }
   return {
@@ -56,15 +57,27 @@ export function bootstrapCalls(
   }
 }
 
-function dialTls(config: BrokerConfig, { tls: { internal } }: BrokerSecrets): DialTls | undefined {
-  if (internal === undefined || config.internal.tls.mode === 'allow') return undefined
-  return () => internal.certificates().dial
+function dialTls({ network, cluster, tls }: BrokerSecrets): DialTls | undefined {
+  if (network.connectsWith === 'plaintext') return undefined
+  if (network.connectsWith === 'secret') {
+    const options = dialWithSecret(cluster)
+    return () => options
+  }
+  return () => {
+    const certificates = tls.internal?.certificates()
+    invariant(certificates !== undefined, 'A broker that connects with certificates has loaded them.')
+    return certificates.dial
+  }
 }
 
 /** Warns at each start about a port on which records can cross the network unencrypted. */
-export function warnOfPlaintext(config: BrokerConfig, { tls }: BrokerSecrets, logger: Logger): void {
-  if (!isLoopback(config.internal.host) && tls.internal?.allowsPlaintext !== false) {
-    const remedy = tls.internal === undefined ? 'Set internal.tls' : 'Continue to internal.tls.mode require'
+export function warnOfPlaintext(config: BrokerConfig, { network, tls }: BrokerSecrets, logger: Logger): void {
+  if (!network.isLocal && network.accepts.includes('plaintext')) {
+    const withoutCertificates =
+      config.clusterSecrets.length === 0 ? 'Set clusterSecretFile' : 'Continue to internal.encryption require'
+    const remedy = network.accepts.includes('certificates')
+      ? 'Continue to internal.tls.mode require'
+      : withoutCertificates
     logger.warn({}, `Records between brokers may be readable on the network. ${remedy} (docs/encryption.md).`)
   }
   if (tls.public?.allowsPlaintext === true)

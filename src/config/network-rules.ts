@@ -1,6 +1,54 @@
 import { isLoopback } from '../types/loopback.ts'
 import type { Settings } from './schema.ts'
-import type { Report } from './values.ts'
+import type { Report, Seed } from './values.ts'
+
+/** How a connection between brokers is protected: not at all, or by TLS with the cluster secret or with certificates. */
+export type Protection = 'plaintext' | 'secret' | 'certificates'
+
+export interface InternalNetwork {
+  /** Whether the broker and all its seeds are on loopback. */
+  readonly isLocal: boolean
+  readonly accepts: readonly Protection[]
+  /** A broker never tries another, because an attacker could provoke that. */
+  readonly connectsWith: Protection
+  /** The name by which other brokers connect to this one. Undefined for a single broker. */
+  readonly dialledHost: string | undefined
+}
+
+type Step = NonNullable<Settings['internal']['encryption']>
+
+/**
+ * `internal.encryption` leads from plaintext to the secret, and `internal.tls.mode` from there to certificates. Brokers
+ * that are one step apart can connect to each other, so a rolling restart can take a step in either direction.
+ */
+export function internalNetwork(config: {
+  readonly brokerId: number
+  readonly internal: Settings['internal']
+  readonly seeds: readonly Seed[]
+  readonly clusterSecrets: readonly Buffer[]
+}): InternalNetwork {
+  const { internal, seeds } = config
+  const isLocal = [internal, ...seeds].every(({ host }) => isLoopback(host))
+  const steps: [Protection, Step][] = [
+    ['secret', internal.encryption ?? (isLocal || config.clusterSecrets.length === 0 ? 'off' : 'require')],
+    ['certificates', internal.tls.certFile === undefined ? 'off' : internal.tls.mode],
+  ]
+  let accepts: Protection[] = ['plaintext']
+  let connectsWith: Protection = 'plaintext'
+  for (const [protection, step] of steps) {
+    if (step !== 'off') accepts = step === 'require' ? [protection] : [...accepts, protection]
+    if (step === 'prefer' || step === 'require') connectsWith = protection
+  }
+  const own = seeds.find(({ id }) => id === config.brokerId) ?? internal
+  return { isLocal, accepts, connectsWith, dialledHost: seeds.length === 0 ? undefined : own.host }
+}
+
+export function checkEncryption({ internal }: Settings, secrets: readonly Buffer[], report: Report): void {
+  if (secrets.length === 0 && (internal.encryption ?? 'off') !== 'off')
+    report(
+      `internal.encryption ${internal.encryption} encrypts with the cluster secret: set clusterSecretFile.`,
+    )
+}
 
 /** Checks that the TLS settings belong together. The broker checks the files when it starts. */
 export function checkTls(settings: Settings, report: Report): void {

@@ -49,10 +49,16 @@ export const SCHEMA = z.strictObject({
     .strictObject({
       host: host.default('127.0.0.1').describe('Address to listen on for other brokers.'),
       port: port.default(9080).describe('Port for other brokers. 0 picks a free port.'),
+      encryption: z
+        .enum(['off', 'allow', 'prefer', 'require'])
+        .optional()
+        .describe(
+          'TLS between brokers with the cluster secret, in place of certificates: off, allow, prefer or require. Default: require, but off on loopback.',
+        ),
       tls: z
         .strictObject({
           certFile: file.describe(
-            'Certificate chain (PEM) for other brokers. It turns TLS between brokers on.',
+            'Certificate chain (PEM) for other brokers. Default: they encrypt with the cluster secret.',
           ),
           keyFile: file.describe('Private key (PEM) of that certificate.'),
           caFile: file.describe("CAs (PEM) of the other brokers' certificates. Default: the public CAs."),
@@ -63,7 +69,7 @@ export const SCHEMA = z.strictObject({
             .enum(['allow', 'prefer', 'require'])
             .default('require')
             .describe(
-              'To move a running cluster to TLS, restart all brokers with allow, then prefer, then require.',
+              'To move a running cluster to certificates, restart all brokers with allow, then prefer, then require.',
             ),
         })
         .prefault({}),
@@ -192,7 +198,7 @@ export const SCHEMA = z.strictObject({
   insecureInternal: z
     .boolean()
     .default(false)
-    .describe('Allow a non-loopback internal address without a cluster secret.'),
+    .describe('Allow a non-loopback internal address without a cluster secret, and so without encryption.'),
 })
 
 /** Settings that are valid individually but not yet checked against each other. */

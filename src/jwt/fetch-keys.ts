@@ -1,6 +1,7 @@
 import { get as getHttp, type IncomingMessage } from 'node:http'
 import { get as getHttps } from 'node:https'
 import type { KeySource } from '../access/issuers.ts'
+import { trustAnchors, type TrustAnchors } from '../listener/trust-anchors.ts'
 import { isLoopback } from '../types/loopback.ts'
 import { ISSUER_KEYS_MAX, readKeySet, type KeySet } from './public-keys.ts'
 
@@ -13,7 +14,7 @@ const FETCH_MS = 5_000
  * a JWT or a redirect. The message of an error is meant for administrators.
  */
 export async function fetchKeys(source: KeySource, timeoutMs = FETCH_MS): Promise<KeySet> {
-  const options = { ca: source.ca, signal: AbortSignal.timeout(timeoutMs) }
+  const options = { trust: trustOf(source), signal: AbortSignal.timeout(timeoutMs) }
   const url = source.jwksUrl ?? (await discover(source.issuer, options))
   const keySet = readKeySet(await getJson(url, options))
   if (keySet !== undefined) return keySet
@@ -21,8 +22,16 @@ export async function fetchKeys(source: KeySource, timeoutMs = FETCH_MS): Promis
 }
 
 interface FetchOptions {
-  readonly ca: string | undefined
+  readonly trust: TrustAnchors | undefined
   readonly signal: AbortSignal
+}
+
+function trustOf({ ca }: KeySource): TrustAnchors | undefined {
+  try {
+    return ca === undefined ? undefined : trustAnchors(ca)
+  } catch (error) {
+    throw new Error(`'ca' cannot be used: ${(error as Error).message}`, { cause: error })
+  }
 }
 
 /** OpenID Connect Discovery 1.0, section 4. */
@@ -39,13 +48,18 @@ async function discover(issuer: string, options: FetchOptions): Promise<string> 
   throw new Error(`${url} names keys at an address without HTTPS`)
 }
 
-async function getJson(address: string, { ca, signal }: FetchOptions): Promise<unknown> {
+async function getJson(address: string, { trust, signal }: FetchOptions): Promise<unknown> {
   const url = URL.canParse(address) ? new URL(address) : undefined
   if (url === undefined || !(url.protocol === 'https:' || (url.protocol === 'http:' && isLocal(url))))
     throw new Error(`${address} is not an HTTPS URL`)
   if (url.username !== '' || url.password !== '') throw new Error('its URL contains credentials')
   const get = url.protocol === 'https:' ? getHttps : getHttp
-  const options = { ca, signal, agent: false, headers: { accept: 'application/json', 'user-agent': 'synod' } }
+  const options = {
+    ...trust,
+    signal,
+    agent: false,
+    headers: { accept: 'application/json', 'user-agent': 'synod' },
+  }
   try {
     return await readJson(
       await new Promise((resolve, reject) => get(url, options, resolve).on('error', reject)),

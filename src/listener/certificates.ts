@@ -1,8 +1,9 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { createPrivateKey, type X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import type { ConnectionOptions, TlsOptions } from 'node:tls'
+import { checkServerIdentity, type ConnectionOptions, type TlsOptions } from 'node:tls'
 import { SynodError } from '../errors.ts'
 import { dialOptions, listenOptions, type Pems, type Port } from './tls-options.ts'
+import { binaryFault, hasExpired, parseCertificates, pemOf, trustAnchors } from './trust-anchors.ts'
 
 /** The TLS settings of one port. Without `certFile`, the port has no TLS. */
 export interface TlsFiles {
@@ -25,10 +26,13 @@ export interface Certificates {
 /** Operators are warned this long before a certificate expires. */
 export const EXPIRY_WARNING_MS = 14 * 86_400_000
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*(?:-----END CERTIFICATE-----)?/g
+const USAGES = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' }
 
-/** Errors: 'invalid-config', with a sentence that names the setting and its file. */
-export function loadCertificates(port: Port, files: TlsFiles): Certificates {
+/**
+ * `dialledHost` is the name by which other brokers connect to the port. Errors: 'invalid-config', with a sentence that
+ * names the setting and its file.
+ */
+export function loadCertificates(port: Port, files: TlsFiles, dialledHost?: string): Certificates {
   const read = <T>(setting: keyof TlsFiles, parse: (text: string) => T): T => {
     try {
       return parse(readFileSync(files[setting] ?? '', 'utf8'))
@@ -43,15 +47,20 @@ export function loadCertificates(port: Port, files: TlsFiles): Certificates {
     }
   }
   const authorities = (setting: 'caFile' | 'clientCaFile') =>
-    files[setting] === undefined ? undefined : pemOf(read(setting, parseCertificates))
+    files[setting] === undefined ? undefined : read(setting, trustAnchors)
 
-  const chain = read('certFile', parseCertificates)
-  const [own] = chain
+  const listed = read('certFile', parseCertificates)
   const key = read('keyFile', parsePrivateKey)
-  if (!own.checkPrivateKey(key))
+  const isIssuer = (ca: X509Certificate) =>
+    listed.some((each) => each.subject !== ca.subject && each.checkIssued(ca))
+  const matching = listed.filter((each) => !isIssuer(each) && each.checkPrivateKey(key))
+  const own = matching.find((certificate) => !hasExpired(certificate)) ?? matching[0]
+  if (own === undefined)
     throw invalid(
-      `The key in ${files.keyFile} does not belong to the first certificate in ${files.certFile}.`,
+      `The key in ${files.keyFile} does not belong to the broker's certificate in ${files.certFile}.`,
     )
+  checkFitness(own, port, files, dialledHost)
+  const chain = chainOf(own, listed)
   const pems: Pems = {
     cert: pemOf(chain),
     key: key.export({ type: 'pkcs8', format: 'pem' }),
@@ -66,30 +75,53 @@ export function loadCertificates(port: Port, files: TlsFiles): Certificates {
   }
 }
 
-/** Throws if there is no certificate, or a damaged one. OpenSSL would skip it silently in a list of CAs. */
-export function parseCertificates(pem: string): [X509Certificate, ...X509Certificate[]] {
-  const [first, ...others] = (pem.match(CERTIFICATE) ?? []).map((block) => {
-    try {
-      return new X509Certificate(block)
-    } catch {
-      throw new Error('it has a damaged or incomplete certificate')
-    }
-  })
-  if (first === undefined) throw new Error('it has no certificate in PEM format')
-  return [first, ...others]
+/** Refuses a certificate that every peer would reject. Otherwise only the peers would learn why. */
+function checkFitness(
+  own: X509Certificate,
+  port: Port,
+  files: TlsFiles,
+  dialledHost: string | undefined,
+): void {
+  const subject = `The certificate in ${port}.tls.certFile ${files.certFile}`
+  // Node's `keyUsage` is the extended key usage. A certificate without one may be used for everything.
+  const lacks = (usage: keyof typeof USAGES) =>
+    (own.keyUsage as string[] | undefined)?.includes(USAGES[usage]) === false
+  if (lacks('serverAuth'))
+    throw invalid(
+      `${subject} is not for servers, so every client would reject it.`,
+      'Ask your CA for a certificate with the extended key usage serverAuth.',
+    )
+  if (port === 'internal' && files.clientCaFile !== undefined && lacks('clientAuth'))
+    throw invalid(
+      `${subject} is not for clients, so brokers with internal.tls.clientCaFile would reject it.`,
+      'Ask your CA for the extended key usage clientAuth, or remove internal.tls.clientCaFile: the cluster secret already authenticates brokers.',
+    )
+  if (dialledHost !== undefined && checkServerIdentity(dialledHost, own.toLegacyObject()) !== undefined)
+    throw invalid(
+      `${subject} does not name ${dialledHost}, at which the other brokers connect. Its names are: ${own.subjectAltName ?? 'none'}.`,
+      'Add that DNS name or IP address to the certificate, or remove internal.tls: brokers then encrypt with the cluster secret.',
+    )
+}
+
+/** Puts each certificate before its issuer, whatever the order in the file, and leaves out those that were renewed. */
+function chainOf(own: X509Certificate, listed: readonly X509Certificate[]): X509Certificate[] {
+  const isRenewed = (old: X509Certificate) =>
+    hasExpired(old) && listed.some((each) => each.subject === old.subject && !hasExpired(each))
+  const others = listed.filter((each) => !isRenewed(each))
+  const chain = new Set([own])
+  for (const certificate of chain)
+    for (const each of others) if (certificate.checkIssued(each)) chain.add(each)
+  return [...new Set([...chain, ...others])]
 }
 
 function parsePrivateKey(pem: string) {
-  if (pem.includes('ENCRYPTED')) throw new Error('its key has a passphrase, which `openssl pkey` can remove')
+  if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(pem))
+    throw new Error('its key has a passphrase, which `openssl pkey -in FILE` removes')
   try {
     return createPrivateKey(pem)
   } catch {
-    throw new Error('it has no private key in PEM format')
+    throw new Error(binaryFault(pem) ?? 'it has no private key in PEM format')
   }
-}
-
-function pemOf(certificates: readonly X509Certificate[]): string {
-  return certificates.map((certificate) => certificate.toString()).join('')
 }
 
 function reasonOf(error: unknown): string {

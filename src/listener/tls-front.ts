@@ -1,16 +1,22 @@
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
+import type { ClusterSecrets } from '../types/cluster-secrets.ts'
+import { invariant } from '../types/invariant.ts'
 import type { Certificates } from './certificates.ts'
 import { HANDSHAKE_LIMITS, HandshakeQueue, type HandshakeLimits } from './handshake-queue.ts'
 import { rawSocketOf } from './raw-socket.ts'
+import { listenWithSecret } from './secret-tls.ts'
+import { createTlsServer } from './tls-options.ts'
 
 /** 'failed': the client or OpenSSL ended it. 'dropped': it was too slow. 'plaintext': the client did not use TLS. */
 export type HandshakeOutcome = 'completed' | 'failed' | 'dropped' | 'plaintext'
 
 export interface ListenerTls {
   /** Called before each handshake. Returns the same object until the files change. */
-  certificates(): Certificates
+  certificates(): Certificates | undefined
+  /** Set if the port accepts TLS with a key from the cluster secret. It then needs no certificates. */
+  readonly secrets?: ClusterSecrets | undefined
   /** Whether the port also serves plain HTTP. */
   readonly allowsPlaintext: boolean
   onHandshake(outcome: HandshakeOutcome): void
@@ -25,6 +31,8 @@ export interface TlsFrontOptions {
   refusePlaintext(request: IncomingMessage, response: ServerResponse): void
   /** The port demands client certificates, and has rejected one. */
   onUntrustedClient?(reason: string): void
+  /** A dialer has offered a key from a secret that is not among `tls.secrets`. */
+  readonly onUnknownSecret?: () => void
 }
 
 /** The content type of the record with which every TLS connection begins. No HTTP request begins with this byte. */
@@ -41,7 +49,7 @@ export class TlsFront {
   readonly #held = new Set<Socket>()
   /** A separate server, so that no refused request can reach a real handler. */
   readonly #refusing: Server
-  #current: { readonly certificates: Certificates; readonly server: Server } | undefined
+  #current: { readonly certificates: Certificates | undefined; readonly server: Server } | undefined
 
   constructor(options: TlsFrontOptions) {
     this.#options = options
@@ -51,7 +59,7 @@ export class TlsFront {
       start: (socket) => this.#tlsServer().emit('connection', socket),
       // Checking a client's certificate is as costly as the first half of a handshake.
       isAlmostDone: (socket) =>
-        socket.bytesWritten >= ANSWER_BYTES_MIN && options.tls.certificates().listen.requestCert !== true,
+        socket.bytesWritten >= ANSWER_BYTES_MIN && options.tls.certificates()?.listen.requestCert !== true,
       drop: (socket) => {
         options.tls.onHandshake('dropped')
         socket.destroy()
@@ -109,9 +117,15 @@ export class TlsFront {
 
   /** This server never listens. A handshake that is running keeps the server and the certificates it began with. */
   #tlsServer(): Server {
-    const certificates = this.#options.tls.certificates()
-    if (this.#current?.certificates !== certificates) {
-      const server = createTlsServer(certificates.listen, (socket) => this.#onSecure(socket))
+    const { tls, onUnknownSecret = () => {} } = this.#options
+    const certificates = tls.certificates()
+    if (this.#current === undefined || this.#current.certificates !== certificates) {
+      const options =
+        tls.secrets === undefined
+          ? certificates?.listen
+          : listenWithSecret(tls.secrets, certificates?.listen, onUnknownSecret)
+      invariant(options !== undefined, 'A port with TLS has certificates or secrets.')
+      const server = createTlsServer(options).on('secureConnection', (socket) => this.#onSecure(socket))
       server.on('tlsClientError', (_error, socket) => {
         const reason: unknown = socket.authorizationError
         if (typeof reason === 'string') this.#options.onUntrustedClient?.(reason)

@@ -1,5 +1,14 @@
 import { constants } from 'node:crypto'
-import { createSecureContext, type ConnectionOptions, type TlsOptions } from 'node:tls'
+import {
+  createSecureContext,
+  createServer,
+  type ConnectionOptions,
+  type SecureContext,
+  type SecureContextOptions,
+  type Server,
+  type TlsOptions,
+} from 'node:tls'
+import type { TrustAnchors } from './trust-anchors.ts'
 
 export type Port = 'public' | 'internal'
 
@@ -7,8 +16,8 @@ export interface Pems {
   readonly cert: string
   readonly key: string | Buffer
   /** Signs the certificates of other brokers. Default: the CAs that Node trusts. */
-  readonly ca: string | undefined
-  readonly clientCa: string | undefined
+  readonly ca: TrustAnchors | undefined
+  readonly clientCa: TrustAnchors | undefined
 }
 
 /** Only suites with forward secrecy and authenticated encryption. The first three are those of TLS 1.3. */
@@ -28,6 +37,8 @@ const CIPHERS = [
 const CLASSIC_CURVES = 'X25519:P-256'
 /** The post-quantum key exchange needs OpenSSL 3.5. */
 const ALL_CURVES = `X25519MLKEM768:${CLASSIC_CURVES}`
+/** TLS 1.2 accepts a client's certificate only on a listed curve. Checking one is as costly as its key exchange. */
+const CLIENT_CERTIFICATE_CURVES = 'P-384:P-521'
 
 /**
  * Renegotiation would let a client start handshakes that bypass the queue. Session tickets save no time, and their key
@@ -35,25 +46,44 @@ const ALL_CURVES = `X25519MLKEM768:${CLASSIC_CURVES}`
  */
 const SECURE_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET
 
-export function listenOptions(port: Port, { cert, key, clientCa }: Pems): TlsOptions {
+/** What all connections of a port have in common, however they are authenticated. */
+export function protocolOptions(port: Port): SecureContextOptions & Pick<TlsOptions, 'ALPNProtocols'> {
   return {
-    cert,
-    key,
-    ca: clientCa,
     minVersion: port === 'public' ? 'TLSv1.2' : 'TLSv1.3',
     ciphers: CIPHERS,
     ecdhCurve: curves(),
     secureOptions: SECURE_OPTIONS,
     ALPNProtocols: ['http/1.1'],
+  }
+}
+
+export function listenOptions(port: Port, { cert, key, clientCa }: Pems): TlsOptions {
+  return {
+    ...protocolOptions(port),
+    ...(port === 'public' &&
+      clientCa !== undefined && { ecdhCurve: `${curves()}:${CLIENT_CERTIFICATE_CURVES}` }),
+    cert,
+    key,
+    ...clientCa,
     requestCert: clientCa !== undefined,
     // A client of the public port may use a key instead of a certificate. The gateway reads `socket.authorized`.
     rejectUnauthorized: port === 'internal',
   }
 }
 
+/** Node's `createServer` drops `allowPartialTrustChain`, and has no public way to reach the server's context. */
+export function createTlsServer(options: TlsOptions): Server {
+  const server = createServer(options)
+  if (options.allowPartialTrustChain === true) {
+    const { context } = Reflect.get(server, '_sharedCreds') as SecureContext
+    ;(context as { setAllowPartialTrustChain(): void }).setAllowPartialTrustChain()
+  }
+  return server
+}
+
 /** For connections to other brokers. They share one context, because building it costs more than a handshake. */
 export function dialOptions({ cert, key, ca }: Pems): ConnectionOptions {
-  const context = { cert, key, ca, minVersion: 'TLSv1.3', ciphers: CIPHERS, ecdhCurve: curves() } as const
+  const context = { ...protocolOptions('internal'), cert, key, ...ca }
   // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn the check off.
   return { secureContext: createSecureContext(context), rejectUnauthorized: true }
 }

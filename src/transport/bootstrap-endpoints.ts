@@ -227,7 +227,7 @@ function post(
     request.once('socket', (socket) => socket.once('connect', () => (isConnected = true)))
     const fail = (error: Error): void => {
       request.destroy()
-      const mismatch = tlsMismatch(request, error)
+      const mismatch = tlsMismatch(request, error, tls)
       if (mismatch !== undefined) return reject(new Error(`${host}:${port}: ${mismatch}`, { cause: error }))
       const Failure = isConnected ? PeerSilent : PeerUnreachable
       reject(

@@ -127,14 +127,14 @@ export class InternalListener {
   }
 }
 
-function listenerOf(http: Server, { tls, connectionsMax, log }: InternalListenerOptions): Listener {
+function listenerOf(http: Server, { tls, connectionsMax, counters, log }: InternalListenerOptions): Listener {
   return new Listener({
     http,
     tls,
     connectionsMax,
     refusePlaintext(request, response) {
-      const detail =
-        'This internal port requires TLS: set internal.tls on the connecting broker, with the mode prefer or require.'
+      const setting = tls?.secrets === undefined ? 'internal.tls, with the mode' : 'internal.encryption to'
+      const detail = `This internal port requires TLS: on the connecting broker, set ${setting} prefer or require.`
       sendProblem(request, response, new RequestProblem(400, 'TLS required', detail))
     },
     onUntrustedClient: (reason) =>
@@ -143,6 +143,10 @@ function listenerOf(http: Server, { tls, connectionsMax, log }: InternalListener
         'Rejected a certificate that internal.tls.clientCaFile does not trust.',
         { reason },
       ),
+    onUnknownSecret() {
+      counters.authenticationFailures++
+      log.warnOnce('unknown secret', 'Rejected a broker that encrypts with a different cluster secret.')
+    },
     onDrop: () =>
       log.warnOnce(
         'connections',

@@ -11,14 +11,15 @@ import { freePorts } from '../../src/cli/dev/ports.ts'
 import { TestIssuer } from '../access/issuers/test-issuer.ts'
 import { openHttp, openSocket, receives } from '../access/open-connections.ts'
 import { bearer } from '../access/secured-cluster.ts'
+import { runSynod } from '../cli/run-synod.ts'
 import { launchBroker, type ServedBroker } from '../support/served-broker.ts'
 import { tcpProxy } from '../support/tcp-proxy.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { call, json } from '../system/api.ts'
+import { call, createTopic, json } from '../system/api.ts'
 import { awaitEvent } from './read-audit.ts'
 
-/** Three brokers without TLS that know each other only by the addresses of recording proxies. */
-async function startTapped(t: TestContext, secret: Buffer) {
+/** Three brokers without certificates that know each other only by the addresses of recording proxies. */
+async function startTapped(t: TestContext, secret: Buffer, flags: readonly string[] = []) {
   const launches: Promise<ServedBroker>[] = []
   t.after(() =>
     Promise.allSettled(
@@ -51,12 +52,32 @@ async function startTapped(t: TestContext, secret: Buffer) {
         seeds,
         '--cluster-secret-file',
         secretFile,
+        ...flags,
       ]),
     )
   }
   const urls = (await Promise.all(launches)).map(({ url }) => url)
   return { urls, traffic: () => Buffer.concat(streams.flat()) }
 }
+
+test('with internal.encryption, an eavesdropper sees no record and no bootstrap call', async (t) => {
+  const { urls, traffic } = await startTapped(t, randomBytes(32), ['--internal-encryption', 'require'])
+  const value = randomBytes(12).toString('hex').repeat(4_000)
+  await createTopic(urls[0]!, 'news', { partitions: 1 })
+  for (const url of urls) {
+    const { status } = await call(url, '/v1/topics/news/records', { method: 'POST', body: value })
+    assert.equal(status, 201)
+  }
+  const recording = traffic()
+  // Each record has crossed a proxy on its way to a majority.
+  assert.ok(recording.length > urls.length * value.length)
+  for (const text of [value.slice(0, 24), '/internal/v1/', 'clusterId'])
+    assert.ok(!recording.includes(text), text)
+  assert.match(
+    (await runSynod(['doctor', '--url', urls[0]!])).out,
+    /^ok +Brokers encrypt their traffic with the cluster secret/m,
+  )
+})
 
 test('brokers send no credentials to each other', async (t) => {
   const secret = randomBytes(32)

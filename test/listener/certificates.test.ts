@@ -26,7 +26,7 @@ test('names the setting and the fault of each unusable file', (t) => {
   files.install({ cert, key: locked.toString() })
   refuses(/has a passphrase/)
   files.install({ cert, key: files.authority.pair.key })
-  refuses(/^The key in .*broker.key does not belong to the first certificate in .*broker.pem\.$/)
+  refuses(/^The key in .*broker.key does not belong to the broker's certificate in .*broker.pem\.$/)
   files.install({ cert, key })
   replaceFile(files.caFile, files.ca + files.ca.slice(0, 200))
   refuses(/^internal.tls.caFile .* damaged or incomplete/)

@@ -55,7 +55,7 @@ check('the unpacked .deb runs a broker on its own Node, with its own settings', 
     runProgram(join(root, 'usr/bin/synod'), args, join(root, 'etc/synod'))
   synod('tls', 'init', '10.0.0.1')
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^#(?=\w| {2}\S| {4}\w+File)/gm, ''))
-  assert.match(synod('config', 'print', '--config', file), /internal\.tls\.caFile +\S+ca\.pem/)
+  assert.match(synod('config', 'print', '--config', file), /public\.tls\.keyFile +\S+10\.0\.0\.1\.key/)
 })
 
 check('systemd accepts the unit and rates it as well protected', (t) => {

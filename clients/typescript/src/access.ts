@@ -17,9 +17,9 @@ const TOKEN_MS_MAX = 10_000
 
 /** The credentials and the trusted CA, shared by all calls and sockets of a client. */
 export class Access {
-  /** The text of `caFile`. */
-  readonly ca: string | undefined
-  /** Makes Node's `fetch` and `WebSocket` trust `ca`. */
+  /** The TLS options for `caFile`. Each certificate in it is trusted, also an intermediate CA without its root. */
+  readonly tls: { readonly ca: string; readonly allowPartialTrustChain: true } | undefined
+  /** Makes Node's `fetch` and `WebSocket` apply `tls`. */
   readonly trust: { readonly dispatcher?: unknown }
   readonly #ask: AccessOptions['token']
   #current: string | undefined
@@ -31,8 +31,8 @@ export class Access {
       throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
     this.#current = key === undefined ? undefined : checked(key)
     this.#ask = token
-    this.ca = caFile === undefined ? undefined : readCertificates(caFile)
-    this.trust = this.ca === undefined ? {} : { dispatcher: agentFor(this.ca) }
+    this.tls = caFile === undefined ? undefined : { ca: readCertificates(caFile), allowPartialTrustChain: true }
+    this.trust = this.tls === undefined ? {} : { dispatcher: agentFor(this.tls) }
   }
 
   get canRenew(): boolean {
@@ -87,10 +87,10 @@ function readCertificates(file: string): string {
 }
 
 /** Node does not export the agent of its `fetch`, but creates a global one when `Headers` is first used. */
-function agentFor(ca: string): unknown {
+function agentFor(connect: object): unknown {
   void new Headers()
   const agents = [2, 1].map((version): unknown => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)))
   const Agent = agents.find((agent) => agent !== undefined)?.constructor as (new (options: object) => unknown) | undefined
   if (Agent === undefined) throw new TypeError('The option `caFile` needs the `fetch` of Node.')
-  return new Agent({ connect: { ca } })
+  return new Agent({ connect })
 }

@@ -153,8 +153,8 @@ function openSocket({ WebSocket, url, access }: SocketOptions, credential: strin
   const Socket = WebSocket as new (url: string, protocol: unknown, options?: object) => WebSocketLike
   if ('terminate' in WebSocket.prototype) {
     const headers = credential === undefined ? {} : { authorization: `Bearer ${credential}` }
-    return { socket: new Socket(address, SUBPROTOCOL, { headers, ca: access.ca }), hasHeader: true }
+    return { socket: new Socket(address, SUBPROTOCOL, { headers, ...access.tls }), hasHeader: true }
   }
-  const protocol = access.ca === undefined ? SUBPROTOCOL : { protocols: SUBPROTOCOL, ...access.trust }
+  const protocol = access.tls === undefined ? SUBPROTOCOL : { protocols: SUBPROTOCOL, ...access.trust }
   return { socket: new Socket(address, protocol), hasHeader: false }
 }

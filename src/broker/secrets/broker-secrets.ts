@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import type { BrokerConfig } from '../../config.ts'
+import { internalNetwork, type InternalNetwork } from '../../config/network-rules.ts'
 import { readSecrets } from '../../config/values.ts'
-import { loadCertificates, type TlsFiles } from '../../listener/certificates.ts'
+import { loadCertificates, type Certificates, type TlsFiles } from '../../listener/certificates.ts'
 import type { Port } from '../../listener/tls-options.ts'
 import type { LogFacts, Logger } from '../../observability/logger.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
@@ -27,6 +28,7 @@ export interface SecretChange {
 /** The secrets and certificates that a broker reads from files. After `start` it follows changes to these files. */
 export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
   readonly cluster: ClusterSecrets
+  readonly network: InternalNetwork
   /** Undefined for a port without TLS. */
   readonly tls: Readonly<Record<Port, PortTls | undefined>>
   readonly #logger: Logger
@@ -40,9 +42,16 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
     this.#ticker = new Ticker(SYSTEM_CLOCK, config.overrides?.reloadMs ?? RELOAD_MS, () => this.#check())
     const file = config.clusterSecretFile
     this.cluster = file === undefined ? fixedSecrets(...config.clusterSecrets) : this.#watchSecrets(file)
+    this.network = internalNetwork(config)
+    const { accepts, dialledHost } = this.network
+    const publicFiles = this.#watchCertificates('public', config)
+    const internalFiles = this.#watchCertificates('internal', config, dialledHost)
+    const secrets = accepts.includes('secret') ? this.cluster : undefined
     this.tls = {
-      public: this.#watchTls('public', config, config.insecurePlaintext),
-      internal: this.#watchTls('internal', config, config.internal.tls.mode !== 'require'),
+      public: publicFiles && new PortTls('public', publicFiles, config.insecurePlaintext),
+      internal:
+        (internalFiles ?? secrets) &&
+        new PortTls('internal', internalFiles, accepts.includes('plaintext'), secrets),
     }
   }
 
@@ -64,21 +73,24 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
     for (const tls of this.ports) tls.warnOfExpiry(this.#logger, Date.now())
   }
 
-  #watchTls(port: Port, config: BrokerConfig, allowsPlaintext: boolean): PortTls | undefined {
+  #watchCertificates(
+    port: Port,
+    config: BrokerConfig,
+    dialledHost?: string,
+  ): WatchedFiles<Certificates> | undefined {
     const { certFile, keyFile, caFile, clientCaFile }: TlsFiles = config[port].tls
     if (certFile === undefined) return undefined
-    const watched = this.#watch({
+    return this.#watch({
       event: 'certificates-changed',
       target: `${port}.tls`,
       noun: 'certificates',
       files: [certFile, keyFile, caFile, clientCaFile].filter((file) => file !== undefined),
-      load: () => loadCertificates(port, config[port].tls),
+      load: () => loadCertificates(port, config[port].tls, dialledHost),
       describe: ({ own, expiresAtMs }) => ({
         fingerprint: own.fingerprint256,
         expiresAt: new Date(expiresAtMs).toISOString(),
       }),
     })
-    return new PortTls(port, watched, allowsPlaintext)
   }
 
   #watchSecrets(file: string): ClusterSecrets {

@@ -2,6 +2,7 @@ import { EXPIRY_WARNING_MS, type Certificates } from '../../listener/certificate
 import type { HandshakeOutcome, ListenerTls } from '../../listener/tls-front.ts'
 import type { Port } from '../../listener/tls-options.ts'
 import type { Logger } from '../../observability/logger.ts'
+import type { ClusterSecrets } from '../../types/cluster-secrets.ts'
 import type { WatchedFiles } from './watched-files.ts'
 
 const WARNING_INTERVAL_MS = 86_400_000
@@ -10,23 +11,30 @@ const WARNING_INTERVAL_MS = 86_400_000
 export class PortTls implements ListenerTls {
   readonly port: Port
   readonly allowsPlaintext: boolean
+  readonly secrets: ClusterSecrets | undefined
   readonly handshakes: Record<HandshakeOutcome, number> = {
     completed: 0,
     failed: 0,
     dropped: 0,
     plaintext: 0,
   }
-  readonly #files: WatchedFiles<Certificates>
+  readonly #files: WatchedFiles<Certificates> | undefined
   #warned: { readonly about: Certificates; readonly atMs: number } | undefined
 
-  constructor(port: Port, files: WatchedFiles<Certificates>, allowsPlaintext: boolean) {
+  constructor(
+    port: Port,
+    files: WatchedFiles<Certificates> | undefined,
+    allowsPlaintext: boolean,
+    secrets?: ClusterSecrets,
+  ) {
     this.port = port
     this.#files = files
     this.allowsPlaintext = allowsPlaintext
+    this.secrets = secrets
   }
 
-  certificates(): Certificates {
-    return this.#files.current
+  certificates(): Certificates | undefined {
+    return this.#files?.current
   }
 
   onHandshake(outcome: HandshakeOutcome): void {
@@ -36,6 +44,7 @@ export class PortTls implements ListenerTls {
   /** Call it periodically. It logs once a day, and again after the certificates have changed. */
   warnOfExpiry(logger: Logger, nowMs: number): void {
     const certificates = this.certificates()
+    if (certificates === undefined) return
     const leftMs = certificates.expiresAtMs - nowMs
     if (leftMs > EXPIRY_WARNING_MS) return
     if (this.#warned?.about === certificates && nowMs - this.#warned.atMs < WARNING_INTERVAL_MS) return

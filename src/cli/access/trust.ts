@@ -1,6 +1,6 @@
-import { X509Certificate } from 'node:crypto'
 import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
-import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
+import { parseCertificates, pemOf, trustAnchors } from '../../listener/trust-anchors.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { readNamedFile, variable } from './credentials.ts'
 
 type Dispatcher = NonNullable<RequestInit['dispatcher']>
@@ -11,17 +11,17 @@ let dispatcher: Dispatcher | undefined
 /** Which certificates this process accepts from brokers. SYNOD_CA_FILE replaces the public CAs, like `curl --cacert`. */
 function tlsOptions(): ConnectionOptions {
   const file = variable('SYNOD_CA_FILE')
-  return (options ??= file === undefined ? {} : { ca: readCertificates('SYNOD_CA_FILE', file) })
+  return (options ??= file === undefined ? {} : read('SYNOD_CA_FILE', file, trustAnchors))
 }
 
 /** Also accepts the chain in a broker's certificate file, and that broker under any name, such as localhost. */
 export function trustBrokerCertificate(certFile: string): void {
-  const chain = readCertificates('public.tls.certFile', certFile)
-  const own = new X509Certificate(chain).raw
+  const chain = read('public.tls.certFile', certFile, parseCertificates)
   options = {
-    ca: [chain, tlsOptions().ca ?? rootCertificates].flat(),
+    ca: [pemOf(chain), tlsOptions().ca ?? rootCertificates].flat(),
     allowPartialTrustChain: true,
-    checkServerIdentity: (host, peer) => (own.equals(peer.raw) ? undefined : checkServerIdentity(host, peer)),
+    checkServerIdentity: (host, peer) =>
+      chain.some(({ raw }) => raw.equals(peer.raw)) ? undefined : checkServerIdentity(host, peer),
   }
   dispatcher = undefined
 }
@@ -42,10 +42,13 @@ function agentClass(): new (options: object) => Dispatcher {
   return agents.find((agent) => agent !== undefined)?.constructor as ReturnType<typeof agentClass>
 }
 
-function readCertificates(setting: string, file: string): string {
+function read<T>(setting: string, file: string, parse: (pem: string) => T): T {
   const text = readNamedFile(setting, file)
-  if (text.includes('-----BEGIN CERTIFICATE-----')) return text
-  throw new CommandError(EXIT.usage, `${setting} ${file} holds no certificate in PEM format.`)
+  try {
+    return parse(text)
+  } catch (error) {
+    throw new CommandError(EXIT.usage, `${setting} ${file} cannot be used: ${messageOf(error)}.`)
+  }
 }
 
 /** Explains a failed TLS handshake, which no retry can fix. Undefined for other failures. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { loadConfig, type BrokerConfig } from '../../config.ts'
+import { internalNetwork } from '../../config/network-rules.ts'
 import { applyAdminOptions } from '../access/admin-options.ts'
 import { whoAmI } from '../access/key-api.ts'
 import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
@@ -125,7 +126,7 @@ async function examineMachine(config: BrokerConfig, named: number | undefined): 
     ...(await checkDisk(config.dataFolder)),
     await checkPort({ name: 'public.port', ...config.public }, broker),
     await checkPort({ name: 'internal.port', ...config.internal }, broker),
-    ...checkCertificateFiles(config),
+    ...checkCertificateFiles(config, internalNetwork(config).dialledHost),
   ]
 }
 

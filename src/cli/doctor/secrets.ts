@@ -11,31 +11,60 @@ export interface SecretsView {
 }
 
 const RENEW = 'Replace its files; no restart is needed (docs/encryption.md#renew-a-certificate).'
+const MOVE = 'docs/encryption.md#move-a-running-cluster-to-tls'
 const ROTATION = 'docs/encryption.md#change-the-cluster-secret'
 
 /** The files that a broker with these settings would load. */
 export function checkCertificateFiles(
   settings: Readonly<Record<'public' | 'internal', { readonly tls: TlsFiles }>>,
+  dialledHost?: string,
 ): Finding[] {
   return (['public', 'internal'] as const).flatMap((port) => {
     const { tls } = settings[port]
     if (tls.certFile === undefined) return []
     try {
-      const leftMs = loadCertificates(port, tls).expiresAtMs - Date.now()
+      const leftMs =
+        loadCertificates(port, tls, port === 'internal' ? dialledHost : undefined).expiresAtMs - Date.now()
       return checkExpiry(`The ${port} certificate in ${tls.certFile}`, leftMs)
     } catch (error) {
-      return problem(
-        'secrets',
-        messageOf(error),
-        'A broker cannot start with these files. See docs/encryption.md.',
-      )
+      const { hint = 'See docs/encryption.md.' } = error as { hint?: string }
+      return problem('secrets', messageOf(error), `A broker cannot start with these files. ${hint}`)
     }
   })
 }
 
 /** Compares the secrets and checks the certificates that the running brokers use. */
 export function checkSecrets(brokers: readonly SecretsView[]): Finding[] {
-  return [...checkCertificates(brokers), ...checkClusterSecrets(brokers)]
+  return [...checkEncryption(brokers), ...checkCertificates(brokers), ...checkClusterSecrets(brokers)]
+}
+
+/** Says nothing about plaintext on loopback, and calls the traffic encrypted only if every broker has said so. */
+function checkEncryption(brokers: readonly SecretsView[]): Finding[] {
+  const kinds = brokers.map(({ metrics }) => samplesOf(metrics, 'internal_encryption')[0]?.label)
+  const using = (kind: string) => brokers.filter((_, index) => kinds[index] === kind).map(({ id }) => id)
+  const plain = using('plaintext')
+  if (plain.length > 0) {
+    const sentence = `Records that broker ${plain.join(', ')} sends to other brokers are readable on the network.`
+    return [
+      warning(
+        'secrets',
+        sentence,
+        `Give all brokers a cluster secret, and move them to internal.encryption require (${MOVE}).`,
+      ),
+    ]
+  }
+  const [secret, certified] = [using('secret'), using('certificates')]
+  if (secret.length > 0 && certified.length > 0) {
+    const sentence = `Broker ${secret.join(', ')} encrypts with the cluster secret, and broker ${certified.join(', ')} with certificates.`
+    return [warning('secrets', sentence, `Complete the step on all brokers (${MOVE}).`)]
+  }
+  if (secret.length + certified.length < Math.max(brokers.length, 1)) return []
+  return [
+    ok(
+      'secrets',
+      `Brokers encrypt their traffic with ${secret.length > 0 ? 'the cluster secret' : 'certificates'}.`,
+    ),
+  ]
 }
 
 /** Reports each certificate that needs attention, or else the next one to expire. */

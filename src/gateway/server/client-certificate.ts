@@ -28,7 +28,7 @@ function isFromOtherPage({ headers: { origin, host, 'sec-fetch-site': site } }: 
 function read(socket: TLSSocket): Statement | string | undefined {
   const certificate = socket.getPeerX509Certificate()
   if (certificate === undefined) return undefined
-  if (!socket.authorized) return `TLS reports ${String(socket.authorizationError)}`
+  if (!socket.authorized) return faultOf(String(socket.authorizationError))
   const claims = namesOf(certificate)
   const [subject] = [...claims.cn, ...claims.uri, ...claims.dns]
   if (subject === undefined) return 'it has no usable common name, URI or DNS name'
@@ -36,6 +36,12 @@ function read(socket: TLSSocket): Statement | string | undefined {
   return Number.isNaN(issuedAtMs + expiresAtMs)
     ? 'its dates are malformed'
     : { subject, claims, issuedAtMs, expiresAtMs }
+}
+
+function faultOf(code: string): string {
+  if (code === 'INVALID_PURPOSE') return 'it or its CA lacks the extended key usage clientAuth'
+  const isUnknown = code.startsWith('UNABLE_TO_')
+  return `TLS reports ${code}${isUnknown ? ', so its CA is unknown, or the client did not send the intermediate CAs' : ''}`
 }
 
 /**

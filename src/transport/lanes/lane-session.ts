@@ -184,7 +184,7 @@ export class LaneSession {
   #onError(error: NodeJS.ErrnoException): void {
     if (error.code === 'ECONNREFUSED')
       return this.#end({ kind: 'refused', detail: 'The connection was refused.' })
-    const mismatch = tlsMismatch(this.sink, error)
+    const mismatch = tlsMismatch(this.sink, error, this.#options.tls)
     if (mismatch !== undefined) return this.#end({ kind: 'rejected', detail: mismatch })
     this.#end({ kind: this.#reader === undefined ? 'unreachable' : 'lost', detail: error.message })
   }

@@ -104,6 +104,16 @@ test('follows a swapped link, and warns once of a certificate that expires withi
   assert.equal(lines.filter((line) => line.includes('expires soon')).length, 1)
 })
 
+test('refuses an internal certificate that does not name the address in the seeds', (t) => {
+  const flags = {
+    ...tlsFlags('internal', new TestCertificates(tempDir(t))),
+    'internal.host': '0.0.0.0',
+    insecureInternal: true,
+  }
+  watch(t, { ...flags, seeds: '1=localhost:9080' })
+  assert.throws(() => watch(t, { ...flags, seeds: '1=broker-1:9080' }), /does not name broker-1/)
+})
+
 test('warns of an internal port beyond loopback until it requires TLS', (t) => {
   const tls = tlsFlags('internal', new TestCertificates(tempDir(t)))
   const warnings = (flags: Record<string, string>) => {
@@ -113,7 +123,15 @@ test('warns of an internal port beyond loopback until it requires TLS', (t) => {
   }
   const remote = { 'internal.host': '10.0.0.1' }
   assert.equal(warnings({}), '')
-  assert.match(warnings(remote), /Set internal.tls/)
+  assert.match(warnings(remote), /Set clusterSecretFile/)
+  const clusterSecretFile = join(tempDir(t), 'secret')
+  replaceFile(clusterSecretFile, 'ab'.repeat(32))
+  assert.equal(warnings({ ...remote, clusterSecretFile }), '')
+  for (const step of ['off', 'prefer'])
+    assert.match(
+      warnings({ ...remote, clusterSecretFile, 'internal.encryption': step }),
+      /encryption require/,
+    )
   assert.match(warnings({ ...remote, ...tls, 'internal.tls.mode': 'prefer' }), /mode require/)
   assert.equal(warnings({ ...remote, ...tls }), '')
 })

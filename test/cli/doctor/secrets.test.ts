@@ -44,6 +44,19 @@ test('reports the certificates of running brokers from 14 days before they expir
   )
 })
 
+test('calls the traffic between brokers encrypted only if every broker says so', () => {
+  const using = (...kinds: (string | undefined)[]) =>
+    check(kinds.map((kind) => kind && `synod_internal_encryption{kind="${kind}"} 1`))
+  assert.equal(using('secret', 'secret'), 'ok: Brokers encrypt their traffic with the cluster secret.')
+  assert.equal(using('secret', undefined), '')
+  assert.equal(using('loopback', 'loopback'), '')
+  assert.match(using('secret', 'plaintext'), /^warning: Records that broker 2 sends .* readable/)
+  assert.match(
+    using('secret', 'certificates'),
+    /^warning: Broker 1 .* secret, and broker 2 with certificates/,
+  )
+})
+
 test('checks the files in the settings', (t) => {
   const tls = new TestCertificates(tempDir(t), undefined, {
     ...LOCALHOST,

@@ -130,8 +130,15 @@ test('a plain cluster moves to TLS and changes its certificates, CA and secret, 
   for (const broker of brokers) load.add(broker)
   await load.continues()
 
-  for (const mode of ['allow', 'prefer', 'require']) {
-    const flags = ['--internal-tls-mode', mode, '--insecure-plaintext', String(mode !== 'require')]
+  // The brokers connect in plaintext, then with the cluster secret, and then with certificates.
+  for (const [encryption, mode] of [
+    ['allow', 'allow'],
+    ['prefer', 'allow'],
+    ['require', 'prefer'],
+    ['require', 'require'],
+  ] as const) {
+    const internal = ['--internal-encryption', encryption, '--internal-tls-mode', mode]
+    const flags = [...internal, '--insecure-plaintext', String(mode !== 'require')]
     for (const broker of brokers) await restart(broker, flags)
   }
   await reload((broker) => issue(broker, oldCa))

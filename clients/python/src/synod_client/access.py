@@ -28,6 +28,9 @@ class Access:
         if token is not None and not callable(token):
             raise TypeError("`token` must be a function. Pass a fixed token as `key`.")
         self.tls = None if ca_file is None else ssl.create_default_context(cafile=ca_file)
+        if self.tls is not None:
+            # Before Python 3.13, an intermediate CA without its root would validate no broker.
+            self.tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         self._current = None if key is None else _checked(key)
         self._ask = token
         self._asking = asyncio.Lock()

@@ -1,0 +1,50 @@
+import { X509Certificate } from 'node:crypto'
+
+/** The TLS options with which a peer's certificate must lead to one of the given CAs. */
+export interface TrustAnchors {
+  readonly ca: string
+  /** Without it, OpenSSL accepts only chains that end in a root, and an intermediate CA alone validates no peer. */
+  readonly allowPartialTrustChain: true
+}
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)(?:-----END CERTIFICATE-----)?/g
+/** The object identifier of PKCS #7 signed data. Windows labels such a chain as one certificate. */
+const PKCS7 = Buffer.from('06092a864886f70d010702', 'hex')
+const FROM_PKCS7 = 'it is a PKCS #7 chain, which `openssl pkcs7 -print_certs -in FILE` converts'
+
+/** Every certificate in the text of a CA file is an anchor. Throws a clause that says what is wrong with the text. */
+export function trustAnchors(pem: string): TrustAnchors {
+  // OpenSSL would prefer an expired anchor to its renewal in the peer's chain.
+  const current = parseCertificates(pem).filter((certificate) => !hasExpired(certificate))
+  if (current.length === 0) throw new Error('all its certificates have expired, so it needs the current CA')
+  return { ca: pemOf(current), allowPartialTrustChain: true }
+}
+
+/** Throws if there is no certificate, or a damaged one. OpenSSL would skip it silently in a list of CAs. */
+export function parseCertificates(pem: string): [X509Certificate, ...X509Certificate[]] {
+  const [first, ...others] = Array.from(pem.matchAll(CERTIFICATE), ([block, base64 = '']) => {
+    try {
+      return new X509Certificate(block)
+    } catch {
+      const isChain = Buffer.from(base64, 'base64').includes(PKCS7)
+      throw new Error(isChain ? FROM_PKCS7 : 'it has a damaged or incomplete certificate')
+    }
+  })
+  if (first !== undefined) return [first, ...others]
+  if (pem.includes('-----BEGIN PKCS7-----')) throw new Error(FROM_PKCS7)
+  throw new Error(binaryFault(pem) ?? 'it has no certificate in PEM format')
+}
+
+/** Explains a file that is not text, as Windows exports them. */
+export function binaryFault(contents: string): string | undefined {
+  if (!contents.includes('\0') && !contents.includes('\uFFFD')) return undefined
+  return 'it is not PEM text. Convert DER with `openssl x509` or `openssl pkey`, and PFX with `openssl pkcs12 -noenc`'
+}
+
+export function hasExpired({ validTo }: X509Certificate): boolean {
+  return Date.parse(validTo) < Date.now()
+}
+
+export function pemOf(certificates: readonly X509Certificate[]): string {
+  return certificates.map((certificate) => certificate.toString()).join('')
+}
