@@ -562,7 +562,7 @@ components:
         token:
           type: string
           minLength: 1
-          maxLength: 16384
+          maxLength: 32768
           description: A key, a token or a JWT.
       required:
         - type

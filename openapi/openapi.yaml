@@ -515,7 +515,7 @@ components:
         token:
           type: string
           minLength: 1
-          maxLength: 16384
+          maxLength: 32768
           description: A key, a token or a JWT.
       required:
         - type
@@ -4631,6 +4631,11 @@ components:
           format: date-time
           description: When the credentials expire.
           example: 2026-01-31T12:00:00.000Z
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/RuleOutcome"
+          description: "For a JWT or a certificate: each rule of its issuer, in order."
       required:
         - principal
         - name
@@ -4707,6 +4712,32 @@ components:
           description: Further partitions that it can create.
           format: int64
       description: What is left of each limit, at the responding broker.
+    RuleOutcome:
+      type: object
+      properties:
+        claim:
+          type: string
+          description: The claim that the rule looks at.
+        outcome:
+          $ref: "#/components/schemas/RuleOutcomeKind"
+        detail:
+          type: string
+          description: What the rule gives, or why it gives nothing.
+      required:
+        - claim
+        - outcome
+        - detail
+    RuleOutcomeKind:
+      type: string
+      enum:
+        - matched
+        - claim-missing
+        - wrong-type
+        - value-differs
+        - not-within
+        - subject-unfit
+        - not-in-login
+      description: Whether it matched, or why not.
     Token:
       type: object
       properties:
@@ -5069,16 +5100,23 @@ components:
           maxLength: 512
           description: The `iss` claim of its JWTs. Required for `jwt`.
         audience:
+          description: A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+        audienceClaim:
           type: string
           minLength: 1
-          maxLength: 512
-          description: The `aud` claim must contain this. Required for `jwt`.
+          maxLength: 256
+          description: The claim to use instead of `aud`.
+        subjectClaim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: "The claim that names the caller. Default: `sub`."
         algorithms:
           type: array
           items:
             $ref: "#/components/schemas/JwtAlgorithm"
           minItems: 1
-          maxItems: 5
+          maxItems: 11
           description: "The accepted algorithms. Default: all."
         jwks:
           $ref: "#/components/schemas/JsonWebKeySet"
@@ -5092,6 +5130,8 @@ components:
           minLength: 1
           maxLength: 16384
           description: The certificate of a private CA for fetching the keys, in PEM.
+        login:
+          $ref: "#/components/schemas/IssuerLogin"
         rules:
           type: array
           items:
@@ -5134,10 +5174,16 @@ components:
       type: string
       enum:
         - ES256
+        - ES384
+        - ES512
         - EdDSA
         - Ed25519
         - RS256
+        - RS384
+        - RS512
         - PS256
+        - PS384
+        - PS512
     JsonWebKeySet:
       type: object
       properties:
@@ -5151,6 +5197,41 @@ components:
         - keys
       additionalProperties: false
       description: The public keys. Brokers then fetch nothing.
+    IssuerLogin:
+      type: object
+      properties:
+        clientId:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: The id of a public client, which has no secret.
+        scope:
+          type: string
+          minLength: 1
+          maxLength: 1024
+          description: "The scopes to ask for, separated by spaces. Default: `openid`."
+        parameters:
+          type: object
+          additionalProperties:
+            type: string
+          description: Further parameters of the authorization request, such as `audience` or `resource`.
+        useIdToken:
+          type: boolean
+          description: Logs in with the ID token instead of the access token.
+        authorizationUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Default: from OpenID discovery at `issuer`."
+        tokenUrl:
+          type: string
+          minLength: 1
+          maxLength: 2048
+          description: "Default: from OpenID discovery at `issuer`."
+      required:
+        - clientId
+      additionalProperties: false
+      description: Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
     IssuerRule:
       type: object
       properties:
@@ -5160,10 +5241,7 @@ components:
           maxLength: 256
           description: The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.
         value:
-          type: string
-          minLength: 1
-          maxLength: 512
-          description: "The exact value, or a prefix followed by `*`. Default: any value."
+          description: "The exact text, number or boolean, or a prefix followed by `*`. Default: any value."
         grants:
           type: array
           items:
@@ -5194,16 +5272,23 @@ components:
           maxLength: 512
           description: The `iss` claim of its JWTs. Required for `jwt`.
         audience:
+          description: A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+        audienceClaim:
           type: string
           minLength: 1
-          maxLength: 512
-          description: The `aud` claim must contain this. Required for `jwt`.
+          maxLength: 256
+          description: The claim to use instead of `aud`.
+        subjectClaim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: "The claim that names the caller. Default: `sub`."
         algorithms:
           type: array
           items:
             $ref: "#/components/schemas/JwtAlgorithm"
           minItems: 1
-          maxItems: 5
+          maxItems: 11
           description: "The accepted algorithms. Default: all."
         jwks:
           $ref: "#/components/schemas/JsonWebKeySet"
@@ -5217,6 +5302,8 @@ components:
           minLength: 1
           maxLength: 16384
           description: The certificate of a private CA for fetching the keys, in PEM.
+        login:
+          $ref: "#/components/schemas/IssuerLogin"
         rules:
           type: array
           items:
@@ -5266,16 +5353,23 @@ components:
           maxLength: 512
           description: The `iss` claim of its JWTs. Required for `jwt`.
         audience:
+          description: A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+        audienceClaim:
           type: string
           minLength: 1
-          maxLength: 512
-          description: The `aud` claim must contain this. Required for `jwt`.
+          maxLength: 256
+          description: The claim to use instead of `aud`.
+        subjectClaim:
+          type: string
+          minLength: 1
+          maxLength: 256
+          description: "The claim that names the caller. Default: `sub`."
         algorithms:
           type: array
           items:
             $ref: "#/components/schemas/JwtAlgorithm"
           minItems: 1
-          maxItems: 5
+          maxItems: 11
           description: "The accepted algorithms. Default: all."
         jwks:
           $ref: "#/components/schemas/JsonWebKeySet"
@@ -5289,6 +5383,8 @@ components:
           minLength: 1
           maxLength: 16384
           description: The certificate of a private CA for fetching the keys, in PEM.
+        login:
+          $ref: "#/components/schemas/IssuerLogin"
         rules:
           type: array
           items:

@@ -1,6 +1,7 @@
 import { computed, effect, signal } from '@preact/signals'
+import { SynodProblem } from '../../clients/typescript/src/problem.ts'
 import { missingGrants, type Requirement, type Target } from '../../src/access/requirements.ts'
-import { api, body, rejections, token } from './client.ts'
+import { api, body, problemIn, rejections, token } from './client.ts'
 import { currentBroker, HOME } from './connection.ts'
 import { SERVED } from './served.ts'
 import type { Schemas } from './types.ts'
@@ -17,6 +18,10 @@ export const callerId = computed(
 )
 export const isLoggedIn = computed(() => (caller.value?.principal ?? 'anonymous') !== 'anonymous')
 export const needsLogin = computed(() => !isLoggedIn.value && caller.value?.grants.length === 0)
+/** The user was logged in, and has not logged out on this page. */
+export const hasLoginEnded = signal(false)
+/** What the issuer's rules gave to the last JWT. The cookie keeps too little of it for the broker to say that again. */
+export const ruleOutcomes = signal<Schemas['Caller']['rules']>(undefined)
 
 /** What an operation requires, as its route declares it. */
 export type Need = readonly [Requirement, Target?]
@@ -32,9 +37,25 @@ export function whyRefused(...[requirement, target]: Need): string | undefined {
   return missing?.length ? `This needs the grant ${missing.join(' and ')}.` : undefined
 }
 
-export async function logIn(key: string): Promise<void> {
-  await api.POST('/v1/login', { headers: { Authorization: `Bearer ${key}` } })
-  await refresh()
+export async function logIn(credential: string): Promise<void> {
+  const headers = { Authorization: `Bearer ${credential}` }
+  ruleOutcomes.value = undefined
+  const { name, grants, rules } = await body(api.GET('/v1/whoami', { headers }))
+  ruleOutcomes.value = rules
+  if (rules !== undefined && grants.length === 0)
+    throw loginProblem(
+      'You have no access to this cluster',
+      `It knows you as ${name}, but no rule of that issuer gives you a grant.`,
+      'Show this page to an administrator.',
+    )
+  // A refresh that has found an old cookie would remove the new one.
+  await refreshing
+  await api.POST('/v1/login', { headers })
+  await reloadCaller()
+}
+
+export function loginProblem(title: string, detail: string, hint: string): SynodProblem {
+  return new SynodProblem({ ...problemIn(''), code: 'unauthenticated', title, detail, hint })
 }
 
 /** Loads the page again, so that nothing of the user's data stays in memory. */
@@ -44,23 +65,32 @@ export async function logOut(): Promise<void> {
 }
 
 let timer: number | undefined
-let isRefreshing = false
+let refreshing: Promise<void> | undefined
 
-async function refresh(): Promise<void> {
-  if (isRefreshing) return
-  isRefreshing = true
+/** A refresh that is already running may have asked before the cookie changed. */
+export async function reloadCaller(): Promise<void> {
+  await refreshing
+  await refresh()
+}
+
+function refresh(): Promise<void> {
   clearTimeout(timer)
-  const isDone = await identify().then(
-    () => true,
-    () => false,
-  )
-  isRefreshing = false
-  timer = setTimeout(() => void refresh(), isDone ? REFRESH_MS : RETRY_MS)
+  refreshing ??= identify()
+    .then(
+      () => REFRESH_MS,
+      () => RETRY_MS,
+    )
+    .then((delayMs) => {
+      refreshing = undefined
+      timer = setTimeout(() => void refresh(), delayMs)
+    })
+  return refreshing
 }
 
 async function identify(): Promise<void> {
   const isHome = currentBroker.peek() === HOME
   const before = rejections.peek()
+  const wasLoggedIn = isLoggedIn.peek()
   caller.value = await body(api.GET('/v1/whoami')).catch(async (error: unknown) => {
     if (rejections.peek() === before) throw error
     // The login has ended. The broker would reject every request that still carries it.
@@ -68,6 +98,8 @@ async function identify(): Promise<void> {
     if (isHome) await api.POST('/v1/logout')
     return body(api.GET('/v1/whoami'))
   })
+  if (wasLoggedIn) hasLoginEnded.value = !isLoggedIn.peek()
+  if (wasLoggedIn && !isLoggedIn.peek()) ruleOutcomes.value = undefined
   if (isHome && isLoggedIn.peek()) token.value = (await body(api.POST('/v1/tokens', { body: {} }))).token
 }
 

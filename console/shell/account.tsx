@@ -1,7 +1,11 @@
 import { useState } from 'preact/hooks'
-import { caller, isLoggedIn, logIn, logOut, needsLogin } from '../api/caller.ts'
+import type { Provider } from '../../src/gateway/console/served.ts'
+import { caller, hasLoginEnded, isLoggedIn, logIn, logOut, needsLogin, ruleOutcomes } from '../api/caller.ts'
 import { currentBroker, HOME } from '../api/connection.ts'
 import { useAction } from '../api/hooks.ts'
+import { startLogin } from '../api/provider-login.ts'
+import { SERVED } from '../api/served.ts'
+import type { Problem, Schemas } from '../api/types.ts'
 import { Button, CodeLine, Field } from '../ui/controls.tsx'
 import { Confirm, Dialog } from '../ui/dialog.tsx'
 import { PageHead } from '../ui/layout.tsx'
@@ -24,6 +28,7 @@ export function Account() {
           <p>
             Your grants: <code>{user.grants.join(' ') || 'none'}</code>
           </p>
+          <RuleOutcomes rules={ruleOutcomes.value ?? user.rules} />
         </Confirm>
       )}
       {isOpen && !isLoggedIn.value && (
@@ -38,25 +43,41 @@ export function Account() {
   )
 }
 
-export function LoginScreen() {
+interface LoginProps {
+  /** Why the login at a provider has failed. */
+  problem?: Problem
+  /** Where to continue after a login at a provider. Default: the current address. */
+  wanted?: string
+  onDone?: () => void
+}
+
+export function LoginScreen(props: LoginProps) {
+  const hasProviders = SERVED.providers.length > 0
+  const lead = hasLoginEnded.value
+    ? 'Your login has expired or was revoked. Log in again to continue where you were.'
+    : hasProviders
+      ? 'The console can do whatever your account or your key allows.'
+      : 'This cluster asks for a key. The console can do whatever your key allows.'
   return (
     <div class="login">
-      <PageHead
-        title="Log in"
-        lead="This cluster asks for a key. The console can do whatever your key allows."
-      />
-      <LoginForm />
-      <section class="stack">
-        <p class="muted">An administrator can create a key that may look at everything and change nothing:</p>
-        <CodeLine code="synod key create viewer --grant observe --grant 'read:*'" />
-      </section>
+      <PageHead title="Log in" lead={lead} />
+      <LoginForm {...props} />
+      {!hasProviders && (
+        <section class="stack">
+          <p class="muted">
+            An administrator can create a key that may look at everything and change nothing:
+          </p>
+          <CodeLine code="synod key create viewer --grant observe --grant 'read:*'" />
+        </section>
+      )}
     </div>
   )
 }
 
-export function LoginForm({ onDone }: { onDone?: () => void }) {
+export function LoginForm({ problem, wanted, onDone }: LoginProps) {
   const [key, setKey] = useState('')
   const action = useAction(() => logIn(key.trim()).then(onDone))
+  const hasProviders = SERVED.providers.length > 0
   const { id, url } = currentBroker.value
   if (currentBroker.value !== HOME)
     return (
@@ -71,12 +92,16 @@ export function LoginForm({ onDone }: { onDone?: () => void }) {
   }
   return (
     <form class="stack" onSubmit={submit}>
+      {problem !== undefined && action.problem === undefined && <Refusal problem={problem} />}
+      {SERVED.providers.map((provider) => (
+        <ProviderButton provider={provider} wanted={wanted} />
+      ))}
       <Field label="Key" hint="or a token, or a JWT">
         <input
           class="input mono"
           type="password"
           autocomplete="current-password"
-          autofocus
+          autofocus={!hasProviders}
           required
           pattern="\s*[!-~]+\s*"
           title="A key is one word."
@@ -84,10 +109,47 @@ export function LoginForm({ onDone }: { onDone?: () => void }) {
           onInput={(event) => setKey(event.currentTarget.value)}
         />
       </Field>
-      <ProblemNote problem={action.problem} />
-      <Button type="submit" look="primary">
-        Log in
+      {action.problem !== undefined && <Refusal problem={action.problem} />}
+      <Button type="submit" look={hasProviders ? '' : 'primary'}>
+        {hasProviders ? 'Log in with the key' : 'Log in'}
       </Button>
     </form>
+  )
+}
+
+function ProviderButton({ provider, wanted }: { provider: Provider; wanted: string | undefined }) {
+  const action = useAction(() => startLogin(provider, wanted ?? location.pathname + location.hash))
+  return (
+    <>
+      <Button look="primary" onClick={() => action.run()}>
+        Log in with {provider.name}
+      </Button>
+      <ProblemNote problem={action.problem} />
+    </>
+  )
+}
+
+function Refusal({ problem }: { problem: Problem }) {
+  return (
+    <>
+      <ProblemNote problem={problem} />
+      <RuleOutcomes rules={ruleOutcomes.value} />
+    </>
+  )
+}
+
+function RuleOutcomes({ rules = [] }: { rules: Schemas['Caller']['rules'] }) {
+  if (rules.length === 0) return null
+  return (
+    <div class="small">
+      <p>The rules of your issuer:</p>
+      <ol class="rules">
+        {rules.map(({ claim, outcome, detail }) => (
+          <li class={outcome === 'matched' ? undefined : 'muted'}>
+            <code>{claim}</code>: {detail}
+          </li>
+        ))}
+      </ol>
+    </div>
   )
 }

@@ -5,7 +5,7 @@ export interface Screen {
   /** Matches the path after /console/. */
   readonly path: RegExp
   readonly load: () => Promise<ComponentType<ScreenProps>>
-  /** The screen needs neither a login nor a broker. */
+  /** The screen needs no login. */
   readonly isStandalone?: true
 }
 
@@ -23,6 +23,11 @@ export const SCREENS: readonly Screen[] = [
   { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await clusterScreens()).Group },
   { path: /^brokers$/, load: async () => (await clusterScreens()).BrokerList },
   { path: /^brokers\/(\d+)$/, load: async () => (await clusterScreens()).Broker },
+  {
+    path: /^login\/([^/]+)$/,
+    isStandalone: true,
+    load: async () => (await import('./login-return.tsx')).LoginReturn,
+  },
   {
     path: /^learn(?:\/([1-9]))?$/,
     isStandalone: true,

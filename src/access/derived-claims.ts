@@ -3,7 +3,7 @@ import { covers, type Grant } from './grants.ts'
 import type { Issuer } from './issuers.ts'
 import type { Principal } from './principal.ts'
 import { refusal } from './requirements.ts'
-import { neededClaims } from './rules.ts'
+import { neededValues } from './rules.ts'
 import { LOGIN_MS, type TokenClaims } from './tokens.ts'
 
 export interface TokenSpec {
@@ -42,7 +42,7 @@ export function loginClaims(principal: Principal, issuers: readonly Issuer[], no
   if (identity.kind === 'token') return { ...identity, ...login }
   if (identity.kind === 'jwt') {
     const rules = issuers.find(({ name }) => name === identity.issuerName)?.rules ?? []
-    return { ...identity, claims: neededClaims(identity.claims, rules), ...login }
+    return { ...identity, claims: {}, matched: neededValues(identity, rules), ...login }
   }
   throw new SynodError('forbidden', 'A login needs a key, a token or a JWT.', {
     hint: 'Send one in the Authorization header.',

@@ -5,11 +5,26 @@ import type { JwtIdentity } from './statement.ts'
 export const ISSUERS_MAX = 20
 export const RULES_MAX = 100
 export const BLOCKED_MAX = 1_000
+export const AUDIENCES_MAX = 20
+/** Entra ID lists up to 200 groups: 12 KiB as ids, and more as names. */
+export const JWT_LENGTH_MAX = 24 * 1024
 export const ISSUER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 /** A subject becomes part of a principal's id, which goes into logs. OpenID Connect has the same bound. */
 export const SUBJECT = /^[^\p{C}]{1,255}$/u
 /** HMAC is missing on purpose: a broker could then forge what it verifies. `Ed25519` is the newer name of `EdDSA`. */
-export const ALGORITHMS = ['ES256', 'EdDSA', 'Ed25519', 'RS256', 'PS256'] as const
+export const ALGORITHMS = [
+  'ES256',
+  'ES384',
+  'ES512',
+  'EdDSA',
+  'Ed25519',
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+] as const
 export const CERTIFICATE_CLAIMS = ['cn', 'uri', 'dns'] as const
 
 export type Algorithm = (typeof ALGORITHMS)[number]
@@ -48,9 +63,25 @@ export interface KeySource {
   readonly ca?: string | undefined
 }
 
+/** How the console gets a JWT from the issuer: the authorization code flow with PKCE. All of this is public. */
+export interface ProviderLogin {
+  readonly clientId: string
+  readonly scope?: string | undefined
+  /** Added to the authorization request. */
+  readonly parameters?: Readonly<Record<string, string>> | undefined
+  readonly useIdToken?: boolean | undefined
+  /** A stored issuer has both. Discovery fills in what the administrator leaves out. */
+  readonly authorizationUrl?: string | undefined
+  readonly tokenUrl?: string | undefined
+}
+
 export interface JwtIssuerSpec extends Policy, KeySource {
   readonly kind: 'jwt'
-  readonly audience: string
+  /** A JWT must name one of them. */
+  readonly audience: string | readonly string[]
+  readonly audienceClaim?: string | undefined
+  readonly subjectClaim?: string | undefined
+  readonly login?: ProviderLogin | undefined
   readonly algorithms: readonly Algorithm[]
 }
 
@@ -69,7 +100,7 @@ export type JwtIssuer = Extract<Issuer, { kind: 'jwt' }>
 export interface Jwts {
   /** Returns a promise unless the JWT is cached. Errors: 'unauthenticated', 'overloaded', 'issuer-unavailable'. */
   verify(text: string): JwtIdentity | Promise<JwtIdentity>
-  /** Whether the issuer, with its current settings and keys, would still accept the JWT's signature and audience. */
+  /** Whether the issuer, with its current settings and keys, would still accept the JWT's signature, audience and subject. */
   isTrusted(identity: JwtIdentity, issuer: JwtIssuer): boolean
 }
 

@@ -91,7 +91,7 @@ export function refusal(principal: Principal, missing: readonly Grant[]): SynodE
 function rulesHint({ issuer, grants }: Principal): string | undefined {
   if (issuer === undefined) return undefined
   const what = grants.length === 0 ? 'any grant' : 'this'
-  return `No rule of the issuer gives you ${what}. An administrator can compare your claims with: synod issuer show ${issuer.name}`
+  return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: synod issuer show ${issuer.name}`
 }
 
 /** The name in the target that a named right applies to. */

@@ -9,7 +9,7 @@ export const TOKEN_LIFETIME_MS = { default: 3_600_000, max: 24 * 3_600_000 }
 export const LOGIN_MS = { max: 12 * 3_600_000, token: 600_000 }
 /** Browsers drop a cookie of more than 4,096 bytes, including its name. */
 export const LOGIN_LENGTH_MAX = 4_000
-/** A token travels in a header, and all headers of a request may have 16 KiB. */
+/** A token travels in a header, and many proxies accept no more. */
 export const TOKEN_LENGTH_MAX = 8 * 1024
 /** Brokers reject a token of the cluster secret that lasts longer. Commands use half, to allow for clock differences. */
 export const SECRET_TOKEN_MS_MAX = 60_000

@@ -155,7 +155,7 @@ export class Dispatcher {
     })
     if (waiting !== undefined) await waiting
     const { meter } = context
-    const query = parseQuery(context.search, queryNames)
+    const query = parseQuery(endpoint.ignoresQuery ? '' : context.search, queryNames)
     context.params = params
     context.rule = endpoint.route.access
     const parts = this.produceParts

@@ -137,6 +137,8 @@ export class Gateway {
     const settings: ServerOptions & UpgradeChoice = {
       shouldUpgradeCallback: isWebSocketUpgrade,
       headersTimeout: options.headersTimeoutMs,
+      // Twice Node's default, so that the longest JWT fits.
+      maxHeaderSize: 32 * 1024,
       // Node's timeout would also end long-running ingests. BodyReader times out all other bodies.
       requestTimeout: 0,
       connectionsCheckingInterval: options.sweepMs,

@@ -1,5 +1,6 @@
+import { claimAt } from '../access/claim-values.ts'
 import { SUBJECT, type JwtIssuer } from '../access/issuers.ts'
-import type { Claims, Statement } from '../access/statement.ts'
+import type { Claims, JwtIdentity, Statement } from '../access/statement.ts'
 import { quoted, rejected } from './signature.ts'
 
 /** How far the clocks of an issuer and a broker may differ. */
@@ -7,22 +8,37 @@ const TOLERANCE_MS = 30_000
 /** The end of the year 9999. Later times cannot be written as RFC 3339. */
 const SECONDS_MAX = 253_402_300_000
 
-/**
- * Checks the claims of a JWT whose signature is verified. Whether it has expired is checked at each use instead.
- * Errors: 'unauthenticated'.
- */
+/** The part of a proof that depends on the claims. */
+type Reading = Pick<JwtIdentity['proof'], 'audience' | 'audienceClaim' | 'subjectClaim'>
+
+/** Checks that a JWT whose signature is verified is meant for this cluster. Errors: 'unauthenticated'. */
+export function readingOf(claims: Claims, issuer: JwtIssuer): Reading {
+  const { audienceClaim, subjectClaim } = issuer
+  // The access tokens of Cognito name only their client. A JWT that has `aud` is never judged by its client.
+  const isCognito = claims['aud'] === undefined && claims['token_use'] === 'access'
+  const claim = audienceClaim ?? (isCognito ? 'client_id' : 'aud')
+  const named = [claimAt(claims, claim)].flat()
+  const audience = [issuer.audience].flat().find((each) => named.includes(each))
+  if (audience !== undefined) return { audience, audienceClaim, subjectClaim }
+  throw rejected(
+    `is meant for another audience: its \`${claim}\` is ${quoted(named)}`,
+    named[0] === undefined
+      ? 'Let the issuer add an audience. If it cannot, an administrator can name another claim, such as azp, in `audienceClaim`.'
+      : `Request a JWT for this cluster. An administrator finds its \`audience\` with: synod issuer show ${issuer.name}`,
+  )
+}
+
+/** Whether the issuer's current settings would accept the same audience, and find the same subject. */
+export function isStillValid({ audience, audienceClaim, subjectClaim }: Reading, issuer: JwtIssuer): boolean {
+  if (audienceClaim !== issuer.audienceClaim || subjectClaim !== issuer.subjectClaim) return false
+  return typeof issuer.audience === 'string'
+    ? issuer.audience === audience
+    : issuer.audience.includes(audience)
+}
+
+/** Checks the subject and the times. Whether the JWT has expired is checked at each use instead. Errors: 'unauthenticated'. */
 export function statementOf(claims: Claims, issuer: JwtIssuer, nowMs: number): Statement {
-  if (!isMeantFor(claims, issuer))
-    throw rejected(
-      `is meant for another audience: ${quoted(claims['aud'])}`,
-      `Request a JWT for this cluster. An administrator finds its \`audience\` with: synod issuer show ${issuer.name}`,
-    )
-  const subject = claims['sub']
-  if (typeof subject !== 'string' || !SUBJECT.test(subject))
-    throw rejected(
-      'has no valid `sub` claim',
-      'The issuer must name the caller in 1 to 255 printable characters.',
-    )
+  const subject = subjectOf(claims, issuer)
   const [expiresAtMs, notBeforeMs, issuedAtMs] = ['exp', 'nbf', 'iat'].map((name) => timeOf(claims, name))
   if (expiresAtMs === undefined) throw rejected('has no `exp` claim', 'The issuer must let its JWTs expire.')
   // A JWT that claims to be from the future would get past `issuedAfter`.
@@ -35,8 +51,17 @@ export function statementOf(claims: Claims, issuer: JwtIssuer, nowMs: number): S
   return { subject, claims, issuedAtMs, expiresAtMs: expiresAtMs + TOLERANCE_MS }
 }
 
-export function isMeantFor({ aud }: Claims, { audience }: JwtIssuer): boolean {
-  return aud === audience || (Array.isArray(aud) && aud.includes(audience))
+function subjectOf(claims: Claims, { subjectClaim = 'sub' }: JwtIssuer): string {
+  const { sub, client_id: client } = claims
+  const named = claimAt(claims, subjectClaim)
+  // A JWT for a machine may name only its client. The prefix keeps the client `ada` apart from the user `ada`.
+  const isMachine = named === undefined && sub === undefined && typeof client === 'string' && client !== ''
+  const subject = isMachine ? `client:${client}` : Number.isSafeInteger(named) ? String(named) : named
+  if (typeof subject === 'string' && SUBJECT.test(subject)) return subject
+  throw rejected(
+    `has no valid \`${subjectClaim}\` claim`,
+    'The issuer must name the caller in 1 to 255 printable characters. An administrator can choose the claim with `subjectClaim`.',
+  )
 }
 
 function timeOf(claims: Claims, name: string): number | undefined {

@@ -5,7 +5,8 @@ import { trustAnchors, type TrustAnchors } from '../listener/trust-anchors.ts'
 import { isLoopback } from '../types/loopback.ts'
 import { ISSUER_KEYS_MAX, readKeySet, type KeySet } from './public-keys.ts'
 
-const BYTES_MAX = 64 * 1024
+/** Each key can come with a chain of certificates. */
+const BYTES_MAX = 256 * 1024
 /** For discovery and keys together. */
 const FETCH_MS = 5_000
 
@@ -15,7 +16,7 @@ const FETCH_MS = 5_000
  */
 export async function fetchKeys(source: KeySource, timeoutMs = FETCH_MS): Promise<KeySet> {
   const options = { trust: trustOf(source), signal: AbortSignal.timeout(timeoutMs) }
-  const url = source.jwksUrl ?? (await discover(source.issuer, options))
+  const url = source.jwksUrl ?? (await findKeys(source.issuer, options))
   const keySet = readKeySet(await getJson(url, options))
   if (keySet !== undefined) return keySet
   throw new Error(`${url} does not return a JSON Web Key Set of at most ${ISSUER_KEYS_MAX} keys`)
@@ -34,18 +35,29 @@ function trustOf({ ca }: KeySource): TrustAnchors | undefined {
   }
 }
 
+/** The issuer's discovery document. The message of an error is meant for administrators. */
+export async function fetchDiscovery(source: KeySource): Promise<Record<string, unknown>> {
+  return discover(source.issuer, { trust: trustOf(source), signal: AbortSignal.timeout(FETCH_MS) })
+}
+
 /** OpenID Connect Discovery 1.0, section 4. */
-async function discover(issuer: string, options: FetchOptions): Promise<string> {
+async function discover(issuer: string, options: FetchOptions): Promise<Record<string, unknown>> {
   const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`
   const document: Record<string, unknown> = { ...((await getJson(url, options)) as object) }
-  const { issuer: named, jwks_uri: jwksUrl } = document
-  if (typeof named !== 'string' || typeof jwksUrl !== 'string' || !URL.canParse(jwksUrl))
-    throw new Error(`${url} does not return a discovery document`)
+  const named = document['issuer']
+  if (typeof named !== 'string') throw new Error(`${url} does not return a discovery document`)
   if (named !== issuer) throw new Error(`${url} names another issuer, ${JSON.stringify(named.slice(0, 200))}`)
+  return document
+}
+
+async function findKeys(issuer: string, options: FetchOptions): Promise<string> {
+  const { jwks_uri: jwksUrl } = await discover(issuer, options)
+  if (typeof jwksUrl !== 'string' || !URL.canParse(jwksUrl))
+    throw new Error(`the discovery document of ${issuer} names no keys`)
   const { href, protocol } = new URL(jwksUrl)
   // Otherwise a remote issuer could make the broker call the services on its own machine.
-  if (protocol === 'https:' || isLocal(new URL(url))) return href
-  throw new Error(`${url} names keys at an address without HTTPS`)
+  if (protocol === 'https:' || isLocal(new URL(issuer))) return href
+  throw new Error(`the discovery document of ${issuer} names keys at an address without HTTPS`)
 }
 
 async function getJson(address: string, { trust, signal }: FetchOptions): Promise<unknown> {

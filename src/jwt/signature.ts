@@ -1,12 +1,13 @@
 import { compactVerify } from 'jose/jws/compact/verify'
-import { ALGORITHMS, type Algorithm, type PublicJwk } from '../access/issuers.ts'
+import { ALGORITHMS, JWT_LENGTH_MAX, type Algorithm, type PublicJwk } from '../access/issuers.ts'
 import type { Claims } from '../access/statement.ts'
 import { SynodError } from '../errors.ts'
 import { suits } from './public-keys.ts'
 
-const JWT_LENGTH_MAX = 8 * 1024
+/** A JWT without `kid` fits every key of its type, and each costs a verification. */
+const CANDIDATES_MAX = 10
 /** ID tokens and access tokens. Other types, such as logout tokens and DPoP proofs, do not authenticate a caller. */
-const TYPES = /^(?:application\/)?(?:at\+)?jwt$/i
+const TYPES = /^(?:application\/)?(?:jwt|at\+jwt|jose)$/i
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
 /** A JWS in compact form. Nothing in it can be trusted before `signerOf` has found a key. */
@@ -20,7 +21,7 @@ export interface Signed {
 /** Checks the form and the header. It never looks at `jku`, `jwk`, `x5u` or `x5c`. Errors: 'unauthenticated'. */
 export function readSigned(text: string): Signed {
   if (text.length > JWT_LENGTH_MAX)
-    throw rejected(`is longer than ${JWT_LENGTH_MAX} bytes`, 'Let the issuer include fewer claims.')
+    throw rejected(`is longer than ${JWT_LENGTH_MAX} bytes`, 'Let the issuer include fewer claims or groups.')
   const parts = text.split('.')
   const decoded = parts.map((part) => Buffer.from(part, 'base64url'))
   // Node skips characters that it cannot decode, so only encoding again shows that the text is exact.
@@ -29,7 +30,10 @@ export function readSigned(text: string): Signed {
   const { alg, kid, typ = 'JWT', crit } = readObject(decoded[0]!)
   const algorithm = ALGORITHMS.find((each) => each === alg)
   if (algorithm === undefined)
-    throw rejected(`has the algorithm ${quoted(alg)}`, 'Sign it with ES256, EdDSA, RS256 or PS256.')
+    throw rejected(
+      `has the algorithm ${quoted(alg)}`,
+      `Let the issuer sign it with one of ${ALGORITHMS.join(', ')}.`,
+    )
   if (crit !== undefined) throw rejected('has a `crit` header', 'Synod supports no extensions of JWTs.')
   if (typeof typ !== 'string' || !TYPES.test(typ))
     throw rejected(
@@ -53,9 +57,9 @@ export function readObject(bytes: Buffer): Claims {
 
 /** The keys that may have signed. A `kid` is only compared, never used as a path or a query. */
 export function candidatesFor({ algorithm, keyId }: Signed, keys: readonly PublicJwk[]): PublicJwk[] {
-  return keys.filter(
-    (key) => suits(key, algorithm) && (keyId === undefined || (key['kid'] ?? keyId) === keyId),
-  )
+  return keys
+    .filter((key) => suits(key, algorithm) && (keyId === undefined || (key['kid'] ?? keyId) === keyId))
+    .slice(0, CANDIDATES_MAX)
 }
 
 /** The key that made the signature, if it is one of these. */
@@ -79,5 +83,8 @@ export function quoted(value: unknown): string {
 }
 
 function malformed(): SynodError {
-  return rejected('is malformed', 'Copy it again. A JWT has three parts in base64url, separated by dots.')
+  return rejected(
+    'is malformed',
+    'Copy it again. A JWT has three parts in base64url, separated by dots. Five parts mean that it is encrypted for another audience.',
+  )
 }

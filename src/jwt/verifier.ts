@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { Issuer, JwtIssuer, Jwts, KeyStatus, PublicJwk } from '../access/issuers.ts'
 import type { Claims, JwtIdentity } from '../access/statement.ts'
 import { SynodError } from '../errors.ts'
-import { isMeantFor, statementOf } from './claims.ts'
+import { isStillValid, readingOf, statementOf } from './claims.ts'
 import { IssuerKeys, sourceOf, type IssuerKeysOptions } from './issuer-keys.ts'
 import { fingerprintOf } from './public-keys.ts'
 import {
@@ -73,10 +73,10 @@ export class JwtVerifier implements Jwts {
     return this.#find(name)?.keys.status
   }
 
-  isTrusted({ proof, claims }: JwtIdentity, issuer: JwtIssuer): boolean {
+  isTrusted({ proof }: JwtIdentity, issuer: JwtIssuer): boolean {
     const keys = this.#find(issuer.name)?.keys
     if (keys?.source !== proof.source || keys.isWithdrawn(proof.key, proof.publishedAtMs)) return false
-    return issuer.algorithms.some((each) => each === proof.algorithm) && isMeantFor(claims, issuer)
+    return issuer.algorithms.some((each) => each === proof.algorithm) && isStillValid(proof, issuer)
   }
 
   verify(text: string): JwtIdentity | Promise<JwtIdentity> {
@@ -84,11 +84,10 @@ export class JwtVerifier implements Jwts {
     const found = this.#cached(digest) ?? this.#pending.get(digest)
     if (found !== undefined) return found
     const signed = readSigned(text)
-    const claims = readObject(signed.payload)
-    const known = this.#choose(claims, signed)
+    const known = this.#choose(readObject(signed.payload), signed)
     if (this.#pending.size >= PENDING_MAX)
       throw new SynodError('overloaded', 'Too many new JWTs are waiting to be verified.')
-    const pending = this.#verify(signed, claims, known)
+    const pending = this.#verify(signed, known)
       .then((identity) => this.#remember(digest, identity, text.length))
       .finally(() => this.#pending.delete(digest))
     this.#pending.set(digest, pending)
@@ -113,7 +112,7 @@ export class JwtVerifier implements Jwts {
     throw rejected(`has the algorithm '${algorithm}'`, 'The `algorithms` of its issuer do not include it.')
   }
 
-  async #verify(signed: Signed, claims: Claims, { issuer, keys }: Known): Promise<JwtIdentity> {
+  async #verify(signed: Signed, { issuer, keys }: Known): Promise<JwtIdentity> {
     let tried = keys.current
     let signer = await this.#signerOf(signed, tried)
     // The issuer may have a new key. A fetch that is already running may be too early for it, so another can follow.
@@ -123,6 +122,8 @@ export class JwtVerifier implements Jwts {
       if (keys.current !== tried) signer = await this.#signerOf(signed, (tried = keys.current))
     }
     if (signer === undefined) throw unverified(signed, keys)
+    // Parsed again, because forged claims can take twenty times their size in memory while they wait.
+    const claims = readObject(signed.payload)
     const nowMs = this.#options.wallMs()
     const publishedAtMs = keys.status.fetchedAtMs ?? nowMs
     const proof = {
@@ -130,6 +131,7 @@ export class JwtVerifier implements Jwts {
       source: keys.source,
       key: fingerprintOf(signer),
       publishedAtMs,
+      ...readingOf(claims, issuer),
     }
     // The key may have been withdrawn while the JWT waited for its turn.
     if (!keys.has(proof.key)) throw unverified(signed, keys)
@@ -176,7 +178,10 @@ export class JwtVerifier implements Jwts {
 /** The reason of a failed fetch names internal addresses, so only administrators see it. */
 function unverified(signed: Signed, keys: IssuerKeys): SynodError {
   if (candidatesFor(signed, keys.current).length > 0)
-    return rejected('has a wrong signature', 'Get a new JWT from the issuer, and send it unchanged.')
+    return rejected(
+      'has a wrong signature',
+      'Get a new JWT for this cluster’s audience, and send it unchanged.',
+    )
   if (keys.status.problem !== undefined)
     return new SynodError('issuer-unavailable', 'This broker cannot fetch the keys of the JWT’s issuer.', {
       retryAfterMs: 30_000,

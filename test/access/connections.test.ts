@@ -97,8 +97,8 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
       [undefined, 4103, /within 5 s/],
       ['{"type":"ping"}', 4501, /needs credentials/],
       ['{"type":"auth","id":"a","token":"synod_key_wrong"}', 4501, /mistyped/],
-      [`{"type":"auth","id":"a","token":"${cluster.admin.key}"${' '.repeat(17_000)}}`, 4501, /16384 bytes/],
-      [' '.repeat(1_000_000), 4501, /16384 bytes/, false],
+      [`{"type":"auth","id":"a","token":"${cluster.admin.key}"${' '.repeat(33_000)}}`, 4501, /32768 bytes/],
+      [' '.repeat(1_000_000), 4501, /32768 bytes/, false],
     ]
     const check = async ([text, closeCode, detail, fin = true]: (typeof openings)[number]) => {
       const session = await openSession(t, url)

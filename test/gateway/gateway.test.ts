@@ -42,7 +42,7 @@ test('invalid HTTP gets a problem, and the connection closes', async (t) => {
 
 test('headers that are too large, too many or too slow are rejected', async (t) => {
   const { port, url } = await openGateway(t, QUICK)
-  const large = await answerTo(t, port, `GET / HTTP/1.1\r\nHost: x\r\nA: ${'x'.repeat(20_000)}\r\n\r\n`)
+  const large = await answerTo(t, port, `GET / HTTP/1.1\r\nHost: x\r\nA: ${'x'.repeat(40_000)}\r\n\r\n`)
   assert.deepEqual([problemOf(large).status, problemOf(large).code], [431, 'headers-too-large'])
   const lines = (count: number) => Array.from({ length: count }, (_, index) => `H${index}: x\r\n`).join('')
   const many = await answerTo(t, port, `${LIVEZ}${lines(63)}\r\n`)

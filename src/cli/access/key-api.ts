@@ -1,5 +1,6 @@
 import { KEY_ID, KEY_PREFIX, KEYS_MAX } from '../../access/keys.ts'
 import { ANONYMOUS } from '../../access/principal.ts'
+import type { RuleOutcome } from '../../access/rule-outcomes.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson, type CallOptions } from '../http.ts'
 
@@ -31,6 +32,7 @@ export interface CallerJson extends RightsJson {
   readonly isOpen: boolean
   /** What is left of each limit. */
   readonly remaining: RightsJson['limits']
+  readonly rules?: readonly RuleOutcome[]
 }
 
 const PAGE_KEYS = 1_000

@@ -30,11 +30,23 @@ export function issuerSchema(limits: z.ZodType<Limits>) {
       kind: z.literal('jwt'),
       ...common,
       issuer: z.string(),
-      audience: z.string(),
+      audience: z.union([z.string(), z.array(z.string()).readonly()]),
+      audienceClaim: z.string().optional(),
+      subjectClaim: z.string().optional(),
       algorithms: z.array(z.enum(ALGORITHMS)).readonly(),
       jwks: z.strictObject({ keys: z.array(z.record(z.string(), z.string())).readonly() }).optional(),
       jwksUrl: z.string().optional(),
       ca: z.string().optional(),
+      login: z
+        .strictObject({
+          clientId: z.string(),
+          scope: z.string().optional(),
+          parameters: z.record(z.string(), z.string()).optional(),
+          useIdToken: z.boolean().optional(),
+          authorizationUrl: z.string().optional(),
+          tokenUrl: z.string().optional(),
+        })
+        .optional(),
     }),
   ])
 }

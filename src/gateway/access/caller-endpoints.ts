@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { explainRules, RULE_OUTCOMES } from '../../access/rule-outcomes.ts'
 import { TOKEN_LIFETIME_MS } from '../../access/tokens.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
@@ -19,6 +20,16 @@ const remainingSchema = z
   })
   .openapi('Remaining', { description: 'What is left of each limit, at the responding broker.' })
 
+const ruleOutcomeSchema = z
+  .object({
+    claim: z.string().describe('The claim that the rule looks at.'),
+    outcome: z
+      .enum(RULE_OUTCOMES)
+      .openapi('RuleOutcomeKind', { description: 'Whether it matched, or why not.' }),
+    detail: z.string().describe('What the rule gives, or why it gives nothing.'),
+  })
+  .openapi('RuleOutcome')
+
 const callerSchema = z
   .object({
     principal: z
@@ -30,6 +41,10 @@ const callerSchema = z
     limits: limitsSchema,
     remaining: remainingSchema,
     expiresAt: time('When the credentials expire.').optional(),
+    rules: z
+      .array(ruleOutcomeSchema)
+      .optional()
+      .describe('For a JWT or a certificate: each rule of its issuer, in order.'),
   })
   .openapi('Caller')
 
@@ -79,6 +94,7 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
           limits,
           remaining: remainingOf(c.env),
           expiresAt,
+          rules: explainRules(c.env.principal, c.env.ports.access.issuers()),
         },
         200,
       )

@@ -25,6 +25,8 @@ export type Endpoint = {
   readonly route: Route
   /** The limit on read bytes slows the response down instead of rejecting the request. */
   readonly isStream?: true
+  /** Unknown query parameters are no error, and the handler gets none. */
+  readonly ignoresQuery?: true
 } & (
   | { readonly body?: undefined; readonly handle: Handler<HandlerInput> }
   | { readonly body: BodyKind; readonly handle: Handler<HandlerInput & { readonly body: Buffer }> }

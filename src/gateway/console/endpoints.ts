@@ -31,6 +31,8 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   },
   {
     route: pageRoute(`${CONSOLE_PATH}*`),
+    // An issuer sends the browser back with parameters of its own choice, which only the page reads.
+    ignoresQuery: true,
     handle: async (request, response, context) => {
       const rest = context.path.slice(CONSOLE_PATH.length)
       const name = FILE_NAME.test(rest) ? rest : 'index.html'

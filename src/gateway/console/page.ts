@@ -4,7 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { GatewayContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
 import { unzipped } from './files.ts'
-import type { Served } from './served.ts'
+import type { Provider, Served } from './served.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
@@ -16,21 +16,26 @@ const TYPES: Readonly<Record<string, string>> = {
 /** A policy cannot name an IPv6 address, and other characters could end its directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
 
-export function servedOf({ ports: { cluster }, options }: GatewayContext): Served {
+export function servedOf({ ports: { cluster, access }, options }: GatewayContext): Served {
   // Pages need no credentials, and only the console needs the members.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
+  const issuers = options.console === 'off' ? [] : access.issuers().filter((issuer) => issuer.kind === 'jwt')
   return {
     cluster: cluster.clusterId,
     broker: String(cluster.broker),
     mode: options.console,
     brokers: brokers.map(({ id, publicUrl }) => ({ id: String(id), url: publicUrl })),
+    providers: issuers.flatMap(({ name, login }) =>
+      login === undefined ? [] : ({ name, ...login } as Provider),
+    ),
   }
 }
 
-/** A page may load only this broker's files, and may connect only to the cluster's members. */
-function policyOf({ brokers }: Served): string {
+/** A page may load only this broker's files, and may connect only to the cluster's members and the token endpoints of its issuers. */
+function policyOf({ brokers, providers }: Served): string {
   const origins = brokers.flatMap(({ url }) => POLICY_ORIGIN.exec(url) ?? [])
-  return pagePolicy([...origins, ...origins.map((origin) => origin.replace('http', 'ws'))])
+  const issuers = providers.flatMap(({ tokenUrl }) => POLICY_ORIGIN.exec(tokenUrl) ?? [])
+  return pagePolicy([...origins, ...origins.map((origin) => origin.replace('http', 'ws')), ...issuers])
 }
 
 export function pagePolicy(connectSources: readonly string[]): string {

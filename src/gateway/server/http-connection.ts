@@ -146,7 +146,7 @@ const PARSER_HINTS: Readonly<Record<string, string>> = {
 /** Translates an error of Node's HTTP parser or header timeout. */
 function connectionError(error: ConnectionError, headersTimeoutMs: number): SynodError {
   if (error.code === 'HPE_HEADER_OVERFLOW')
-    return new SynodError('headers-too-large', 'The headers exceed 16 KiB.')
+    return new SynodError('headers-too-large', 'The headers exceed 32 KiB.')
   if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT')
     return new SynodError('request-timeout', `The headers did not arrive within ${headersTimeoutMs} ms.`)
   return new SynodError('malformed-request', 'The request is not valid HTTP/1.1.', {

@@ -40,6 +40,7 @@ export function attacksOn(
     ['HMAC with an empty file', hmac('', '../../../dev/null'), ALGORITHM],
     ['RSA signature labelled as ES256', rsa.sign(claims, { alg: 'ES256' }), UNKNOWN_KEY],
     ['PKCS #1 signature labelled as PS256', rsa.sign(claims, { alg: 'PS256' }), WRONG],
+    ['P-256 signature labelled as ES384', key.sign(claims, { alg: 'ES384' }), UNKNOWN_KEY],
     ['no signature', `${header}.${payload}.`, WRONG],
     ['two parts', `${header}.${payload}`, MALFORMED],
     ['five parts, as if encrypted', `${header}.${payload}.${signature}.AA.AA`, MALFORMED],
@@ -73,6 +74,21 @@ export function attacksOn(
     ['another audience', victim.jwt({ aud: ['mail', 'wiki'] }), AUDIENCE],
     ['audience with a suffix', victim.jwt({ aud: 'synod-test' }), AUDIENCE],
     ['no audience', victim.jwt({ aud: undefined }), AUDIENCE],
+    [
+      'the audience only as the client',
+      victim.jwt({ aud: undefined, client_id: 'synod', azp: 'synod' }),
+      AUDIENCE,
+    ],
+    [
+      'Cognito’s shape for another audience',
+      victim.jwt({ aud: 'mail', client_id: 'synod', token_use: 'access' }),
+      AUDIENCE,
+    ],
+    [
+      'Cognito’s shape for another client',
+      victim.jwt({ aud: undefined, client_id: 'mail', token_use: 'access' }),
+      AUDIENCE,
+    ],
     ['expired', victim.jwt({ exp: now - 31 }), /expired/],
     ['no exp', victim.jwt({ exp: undefined }), /no `exp`/],
     ['exp as text', victim.jwt({ exp: String(now + 600) }), /invalid `exp`/],
@@ -80,7 +96,9 @@ export function attacksOn(
     ['not valid yet', victim.jwt({ nbf: now + 600 }), /not valid before/],
     ['issued in the future', victim.jwt({ iat: now + 600 }), /not valid before/],
     ['no sub', victim.jwt({ sub: undefined }), /`sub`/],
+    ['a user without sub', victim.jwt({ sub: undefined, azp: 'console' }), /`sub`/],
+    ['a rounded sub', victim.jwt({ sub: 2 ** 60 }), /`sub`/],
     ['sub with a line break', victim.jwt({ sub: 'ada\nroot' }), /`sub`/],
-    ['too long', victim.jwt({ filler: 'x'.repeat(7_000) }), /longer than/],
+    ['too long', victim.jwt({ filler: 'x'.repeat(19_000) }), /longer than/],
   ]
 }

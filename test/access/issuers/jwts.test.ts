@@ -106,6 +106,8 @@ test('JWTs at real brokers', async (t) => {
         { blocked: ['ada'] },
         { issuedAfter: later },
         { audience: 'x' },
+        { audienceClaim: 'azp' },
+        { subjectClaim: 'oid' },
         { algorithms: ['RS256'] },
       ]) {
         assert.deepEqual(await statuses(jwt), [200, 200, 200])
@@ -169,7 +171,7 @@ test('JWTs at real brokers', async (t) => {
       [redirecting, direct, /follow no redirects/],
       [replying({ issuer: trap.url, jwks_uri: `${trap.url}/keys` }), {}, /names another issuer/],
       [replying({ issuer: odd.url, jwks_uri: 'file:///etc/passwd' }), {}, /not an HTTPS URL/],
-      [replying('x'.repeat(70_000)), direct, /larger than 64 KiB/],
+      [replying('x'.repeat(270_000)), direct, /larger than 256 KiB/],
       [replying(null), direct, /does not return a JSON Web Key Set/],
       [replying({ keys: [secret] }), direct, /key 1 contains a secret/],
       [() => {}, { jwksUrl: 'http://192.0.2.1/keys' }, /not an HTTPS URL/],

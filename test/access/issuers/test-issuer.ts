@@ -28,14 +28,16 @@ export class SigningKey {
   sign(claims: object | string, header: object | string = {}): string {
     const { alg } = this.#header
     const signed = `${encode(typeof header === 'string' ? header : { ...this.#header, ...header })}.${encode(claims)}`
-    const pss = alg === 'PS256' ? { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 32 } : {}
+    const bits = Number(alg.slice(2))
+    const pss = alg.startsWith('PS') ? { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 } : {}
     const key = { key: this.privateKey, dsaEncoding: 'ieee-p1363', ...pss } as const
-    return `${signed}.${sign(alg.startsWith('Ed') ? null : 'sha256', Buffer.from(signed), key).toString('base64url')}`
+    return `${signed}.${sign(alg.startsWith('Ed') ? null : `sha${bits}`, Buffer.from(signed), key).toString('base64url')}`
   }
 }
 
 function generate(alg: Algorithm): { publicKey: KeyObject; privateKey: KeyObject } {
-  if (alg === 'ES256') return generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  if (alg.startsWith('ES'))
+    return generateKeyPairSync('ec', { namedCurve: `P-${alg.slice(2).replace('512', '521')}` })
   return alg.startsWith('Ed')
     ? generateKeyPairSync('ed25519')
     : generateKeyPairSync('rsa', { modulusLength: 2048 })

@@ -203,6 +203,18 @@ test('in a flood, two verifications run, 1,000 JWTs wait, and cached ones pass',
   assert.equal(await outcome(issuer.jwt({ jti: 'after' })), 'ok')
 })
 
+test('a forged JWT without kid costs at most 10 verifications', async (t) => {
+  const { issuer, put, outcome } = await startBroker(t)
+  const keys = Array.from({ length: 50 }, (_, kid) => new SigningKey(String(kid)))
+  put({ jwks: { keys: keys.map(({ jwk }) => jwk) } })
+  const { mock } = t.mock.method(webcrypto.subtle, 'verify')
+  assert.deepEqual(
+    [await outcome(issuer.jwt({}, { kid: undefined })), mock.callCount()],
+    ['unauthenticated', 10],
+  )
+  assert.equal(await outcome(keys[49]!.sign(issuer.claims())), 'ok')
+})
+
 test('odd headers and claims, and changed characters, cause no crash and no principal', async (t) => {
   const { issuer, outcome } = await startBroker(t)
   const stranger = new SigningKey('first')
@@ -217,6 +229,7 @@ test('odd headers and claims, and changed characters, cause no crash and no prin
     'iss',
     'aud',
     'sub',
+    'client_id',
     'exp',
     'nbf',
     'iat',

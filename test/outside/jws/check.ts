@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
+import { ALGORITHMS } from '../../../src/access/issuers.ts'
 import { SynodError } from '../../../src/errors.ts'
 import { readKeySet } from '../../../src/jwt/public-keys.ts'
 import { readSigned, signerOf } from '../../../src/jwt/signature.ts'
@@ -11,7 +12,6 @@ import { ToolMissing, type CheckOutcome } from '../prepare.ts'
 const MODULE = 'github.com/c2sp/wycheproof@v0.0.0-20260902155932-3fa63dd0344a'
 const CHECKSUM = 'h1:pNbL2nztRsWfW/ispAwsvcDFxs9Id38uIsR2/Up5G2c='
 const FILES = ['json_web_signature_test.json', 'json_web_key_test.json']
-const SUPPORTED = ['ES256', 'RS256', 'PS256']
 /** The signature is correct, but a smart card with a flawed generator made the key (CVE-2017-15361). Brokers do not look for that. */
 const UNDETECTED = 'jws_rsa_roca_key'
 
@@ -36,7 +36,10 @@ export async function checkWithJwsVectors(): Promise<CheckOutcome> {
       const keys = given.keys ?? [given]
       for (const { tcId, jws, result } of group.tests) {
         const isValid = result === 'valid'
-        const isExpected = isValid && SUPPORTED.includes(algorithmOf(jws))
+        const algorithm = algorithmOf(jws)
+        // The examples of RFC 7520 come with keys that name another algorithm, and brokers let the key decide.
+        const isKeysOwn = keys.some(({ alg = algorithm }) => alg === algorithm)
+        const isExpected = isValid && isKeysOwn && ALGORITHMS.some((each) => each === algorithm)
         if ((await accepts(jws, keys)) !== isExpected) wrong.push(`${file} ${tcId}`)
         else counts[isExpected ? 'accepted' : isValid ? 'unsupported' : 'rejected']++
       }

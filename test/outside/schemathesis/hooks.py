@@ -37,8 +37,10 @@ RIGHT_REJECTIONS = re.compile(
             # The fields that an issuer needs depend on its kind, and a rule needs one of three.
             "is only for JWTs",
             "'(issuer|audience)' is missing",
-            "Certificates have no claim",
-            r"'rules\.\d+' has no effect",
+            r"'rules\.\d+' (has no effect|cannot match)",
+            r"'login\.\w+' (cannot|has more)",
+            # These fields have several types. Generated clients cannot handle `oneOf`.
+            r"'(audience|rules\.\d+\.value)' is not a text",
             # The format date-time has no bounds.
             "is not a time from 1970 to 9999",
             # Schemathesis guesses that an issuer's field `issuer` is the path parameter. That is its `name`.

@@ -97,7 +97,7 @@ const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, stat
   ['the preface of HTTP/2', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 400],
   ['a future version', `GET /v1/topics HTTP/3.0\r\n${HEAD}\r\n`, 400],
   ['an unknown method', `BREW /v1/topics HTTP/1.1\r\n${HEAD}\r\n`, 400],
-  ['a header line of 20 kB', `GET /v1/topics HTTP/1.1\r\n${HEAD}X: ${'a'.repeat(20_000)}\r\n\r\n`, 431],
+  ['a header line of 40 kB', `GET /v1/topics HTTP/1.1\r\n${HEAD}X: ${'a'.repeat(40_000)}\r\n\r\n`, 431],
   ['5,000 header lines', `GET /v1/topics HTTP/1.1\r\n${HEAD}${'X: 1\r\n'.repeat(5_000)}\r\n`, 431],
   ['no Host', 'GET /v1/topics HTTP/1.1\r\n\r\n', 400],
   ['a null byte in a header', `GET /v1/topics HTTP/1.1\r\n${HEAD}X: a\0b\r\n\r\n`, 400],

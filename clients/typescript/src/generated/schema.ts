@@ -4067,6 +4067,8 @@ export interface components {
              * @example 2026-01-31T12:00:00.000Z
              */
             expiresAt?: string;
+            /** @description For a JWT or a certificate: each rule of its issuer, in order. */
+            rules?: components["schemas"]["RuleOutcome"][];
         };
         /** @description An omitted limit means unlimited. */
         Limits: {
@@ -4124,6 +4126,18 @@ export interface components {
              */
             partitions?: number;
         };
+        RuleOutcome: {
+            /** @description The claim that the rule looks at. */
+            claim: string;
+            outcome: components["schemas"]["RuleOutcomeKind"];
+            /** @description What the rule gives, or why it gives nothing. */
+            detail: string;
+        };
+        /**
+         * @description Whether it matched, or why not.
+         * @enum {string}
+         */
+        RuleOutcomeKind: "matched" | "claim-missing" | "wrong-type" | "value-differs" | "not-within" | "subject-unfit" | "not-in-login";
         Token: {
             /** @description Send it as `Authorization: Bearer …`. */
             token: string;
@@ -4370,8 +4384,12 @@ export interface components {
             kind: components["schemas"]["IssuerKind"];
             /** @description The `iss` claim of its JWTs. Required for `jwt`. */
             issuer?: string;
-            /** @description The `aud` claim must contain this. Required for `jwt`. */
-            audience?: string;
+            /** @description A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`. */
+            audience?: unknown;
+            /** @description The claim to use instead of `aud`. */
+            audienceClaim?: string;
+            /** @description The claim that names the caller. Default: `sub`. */
+            subjectClaim?: string;
             /** @description The accepted algorithms. Default: all. */
             algorithms?: components["schemas"]["JwtAlgorithm"][];
             jwks?: components["schemas"]["JsonWebKeySet"];
@@ -4379,6 +4397,7 @@ export interface components {
             jwksUrl?: string;
             /** @description The certificate of a private CA for fetching the keys, in PEM. */
             ca?: string;
+            login?: components["schemas"]["IssuerLogin"];
             /** @description All matching rules add their grants. */
             rules: components["schemas"]["IssuerRule"][];
             /** @description Subjects whose credentials are rejected. */
@@ -4398,7 +4417,7 @@ export interface components {
          */
         IssuerKind: "jwt" | "certificate";
         /** @enum {string} */
-        JwtAlgorithm: "ES256" | "EdDSA" | "Ed25519" | "RS256" | "PS256";
+        JwtAlgorithm: "ES256" | "ES384" | "ES512" | "EdDSA" | "Ed25519" | "RS256" | "RS384" | "RS512" | "PS256" | "PS384" | "PS512";
         /** @description The public keys. Brokers then fetch nothing. */
         JsonWebKeySet: {
             /** @description JSON Web Keys (RFC 7517). */
@@ -4406,11 +4425,28 @@ export interface components {
                 [key: string]: unknown;
             }[];
         };
+        /** @description Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings. */
+        IssuerLogin: {
+            /** @description The id of a public client, which has no secret. */
+            clientId: string;
+            /** @description The scopes to ask for, separated by spaces. Default: `openid`. */
+            scope?: string;
+            /** @description Further parameters of the authorization request, such as `audience` or `resource`. */
+            parameters?: {
+                [key: string]: string;
+            };
+            /** @description Logs in with the ID token instead of the access token. */
+            useIdToken?: boolean;
+            /** @description Default: from OpenID discovery at `issuer`. */
+            authorizationUrl?: string;
+            /** @description Default: from OpenID discovery at `issuer`. */
+            tokenUrl?: string;
+        };
         IssuerRule: {
             /** @description The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`. */
             claim: string;
-            /** @description The exact value, or a prefix followed by `*`. Default: any value. */
-            value?: string;
+            /** @description The exact text, number or boolean, or a prefix followed by `*`. Default: any value. */
+            value?: unknown;
             /** @description What a matching caller may do. `{sub}` stands for its subject. */
             grants?: string[];
             /** @description The claim lists grants, and each counts if these cover it. */
@@ -4421,8 +4457,12 @@ export interface components {
             kind: components["schemas"]["IssuerKind"];
             /** @description The `iss` claim of its JWTs. Required for `jwt`. */
             issuer?: string;
-            /** @description The `aud` claim must contain this. Required for `jwt`. */
-            audience?: string;
+            /** @description A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`. */
+            audience?: unknown;
+            /** @description The claim to use instead of `aud`. */
+            audienceClaim?: string;
+            /** @description The claim that names the caller. Default: `sub`. */
+            subjectClaim?: string;
             /** @description The accepted algorithms. Default: all. */
             algorithms?: components["schemas"]["JwtAlgorithm"][];
             jwks?: components["schemas"]["JsonWebKeySet"];
@@ -4430,6 +4470,7 @@ export interface components {
             jwksUrl?: string;
             /** @description The certificate of a private CA for fetching the keys, in PEM. */
             ca?: string;
+            login?: components["schemas"]["IssuerLogin"];
             /** @description All matching rules add their grants. */
             rules: components["schemas"]["IssuerRule"][];
             /** @description Subjects whose credentials are rejected. */
@@ -4453,8 +4494,12 @@ export interface components {
             kind: components["schemas"]["IssuerKind"];
             /** @description The `iss` claim of its JWTs. Required for `jwt`. */
             issuer?: string;
-            /** @description The `aud` claim must contain this. Required for `jwt`. */
-            audience?: string;
+            /** @description A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`. */
+            audience?: unknown;
+            /** @description The claim to use instead of `aud`. */
+            audienceClaim?: string;
+            /** @description The claim that names the caller. Default: `sub`. */
+            subjectClaim?: string;
             /** @description The accepted algorithms. Default: all. */
             algorithms?: components["schemas"]["JwtAlgorithm"][];
             jwks?: components["schemas"]["JsonWebKeySet"];
@@ -4462,6 +4507,7 @@ export interface components {
             jwksUrl?: string;
             /** @description The certificate of a private CA for fetching the keys, in PEM. */
             ca?: string;
+            login?: components["schemas"]["IssuerLogin"];
             /** @description All matching rules add their grants. */
             rules: components["schemas"]["IssuerRule"][];
             /** @description Subjects whose credentials are rejected. */

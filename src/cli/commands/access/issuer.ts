@@ -12,7 +12,8 @@ interface IssuerJson {
   readonly name: string
   readonly kind: 'jwt' | 'certificate'
   readonly issuer?: string
-  readonly audience?: string
+  readonly audience?: string | readonly string[]
+  readonly login?: object
   readonly rules: readonly object[]
   readonly keyStatus?: { readonly count: number; readonly fetchedAt?: string; readonly problem?: string }
 }
@@ -62,6 +63,10 @@ async function set(name: string, file: string, { url, json }: AdminOptions, outp
   const accepted = issuer.kind === 'jwt' ? `the JWTs of ${issuer.issuer}` : 'client certificates'
   if (json === true) output.line(JSON.stringify(issuer))
   else output.line(`${verb} the issuer ${outColors.bold(name)}. Brokers accept ${printable(accepted)}.`)
+  if (issuer.login !== undefined)
+    output.note(
+      `At the issuer, allow the redirect URI ${new URL(`/console/login/${name}`, url).href}, and the same path at each other address of the console.`,
+    )
   if (isFirst) output.note(warningText('From now on, every request needs credentials.'))
   const behind = behindText(issuer, 'does not apply the change yet')
   if (behind !== undefined) output.note(behind)
@@ -73,9 +78,14 @@ async function list({ url, json }: AdminOptions, output: Output): Promise<void> 
   if (issuers.length === 0) return output.note('There are no issuers. To add one: synod issuer set NAME FILE')
   const rows = issuers.map(({ name, kind, issuer = '', audience = '', rules, keyStatus }) => {
     const fetched = keyStatus?.fetchedAt === undefined ? '' : `, fetched ${relativeText(keyStatus.fetchedAt)}`
-    return [name, kind, issuer, audience, String(rules.length), `${keyStatus?.count ?? ''}${fetched}`].map(
-      printable,
-    )
+    return [
+      name,
+      kind,
+      issuer,
+      [audience].flat().join(' '),
+      String(rules.length),
+      `${keyStatus?.count ?? ''}${fetched}`,
+    ].map(printable)
   })
   output.line(table(['name', 'kind', 'issuer', 'audience', 'rules', 'keys'], rows))
   for (const issuer of issuers) noteProblem(issuer, output)
@@ -107,7 +117,12 @@ function pathOf(name: string): string {
 function readSettings(file: string): object {
   const text = readNamedFile(file, file)
   try {
-    const settings: unknown = parse(text)
+    const settings: unknown = parse(text, (field, value: unknown) => {
+      // The API takes null for an omitted field, and a rule without a value matches every value.
+      if (field === 'value' && value === null)
+        throw new Error('a `value` is empty. Put it in quotes if it begins with #')
+      return value
+    })
     if (typeof settings !== 'object' || settings === null || Array.isArray(settings))
       throw new Error('it has no fields')
     return settingsOf(settings)

@@ -3,15 +3,17 @@ import { ANONYMOUS, CLUSTER_SECRET } from '../../../access/principal.ts'
 import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
 import { whoAmI, type CallerJson } from '../../access/key-api.ts'
 import { fieldsText, limitsText, rightsFields } from '../../access/key-text.ts'
-import { outColors, type Output } from '../../output.ts'
+import { outColors, printable, type Output } from '../../output.ts'
 
 export function addCommand(program: Command, output: Output): void {
-  withAdminOptions(program.command('whoami').description('show your credentials and their grants')).action(
-    async ({ url, json }: AdminOptions) => {
-      const caller = await whoAmI(url)
-      output.line(json === true ? JSON.stringify(caller) : callerText(caller, url))
-    },
-  )
+  withAdminOptions(
+    program
+      .command('whoami')
+      .description('show your credentials, their grants, and what each rule of an issuer gives'),
+  ).action(async ({ url, json }: AdminOptions) => {
+    const caller = await whoAmI(url)
+    output.line(json === true ? JSON.stringify(caller) : callerText(caller, url))
+  })
 }
 
 function callerText(caller: CallerJson, url: string): string {
@@ -20,5 +22,15 @@ function callerText(caller: CallerJson, url: string): string {
   if (principal === CLUSTER_SECRET) return `You are an administrator at ${url}, by the cluster secret.`
   if (principal === ANONYMOUS)
     return `You are anonymous at ${url}, with ${grants.length === 0 ? 'no grants' : grants.join(' ')}. To use a key, set SYNOD_KEY or SYNOD_KEY_FILE.`
-  return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller), ['left now', limitsText(caller.remaining) || undefined]])}`
+  return `You are ${outColors.bold(name)} at ${url}.\n${fieldsText([['principal', principal], ...rightsFields(caller), ['left now', limitsText(caller.remaining) || undefined]])}${rulesText(caller)}`
+}
+
+function rulesText({ rules }: CallerJson): string {
+  if (rules === undefined) return ''
+  if (rules.length === 0) return '\nYour issuer has no rules.'
+  const lines = rules.map(({ claim, outcome, detail }, index) => {
+    const head = `${String(index + 1).padStart(3)}. ${printable(claim)}:`
+    return `${outcome === 'matched' ? outColors.bold(head) : head} ${printable(detail)}`
+  })
+  return `\nThe rules of your issuer:\n${lines.join('\n')}`
 }

@@ -40,7 +40,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
     'The headers took more than 5 s, or the body took more than 30 s or fell below 1 KiB/s after 5 s.',
   'unsupported-media-type': 'The endpoint does not accept this content type, or the body is compressed.',
   'upgrade-required': 'A plain HTTP request was sent to a WebSocket endpoint.',
-  'headers-too-large': 'The request has more than 64 headers, or they exceed 16 KiB.',
+  'headers-too-large': 'The request has more than 64 headers, or they exceed 32 KiB.',
   'topic-config-differs': 'A topic with this name already exists and does not match the request.',
   'sequence-gap':
     '`Producer-Seq` is not this producer’s next number in the partition: an earlier record is missing, or the ' +
@@ -176,7 +176,7 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
     "The content type 'text/csv' is not supported.",
   ],
   'upgrade-required': ['', '/v1/ws', 'This is a WebSocket endpoint, but the request is plain HTTP.'],
-  'headers-too-large': ['-H "X-Long: $(seq -s, 5000)"', '/', 'The headers exceed 16 KiB.'],
+  'headers-too-large': ['-H "X-Long: $(seq -s, 8000)"', '/', 'The headers exceed 32 KiB.'],
   'topic-config-differs': [
     `-X PUT -d '{"partitions":6}'`,
     ORDERS,

@@ -3,8 +3,8 @@ import { z } from '@hono/zod-openapi'
 import { bounded, count } from '../../api/schemas.ts'
 import { id } from './frame-ids.ts'
 
-/** All that a session may send before it has authenticated. */
-export const AUTH_BYTES_MAX = 16 * 1024
+/** All that a session may send before it has authenticated. The longest JWT must fit. */
+export const AUTH_BYTES_MAX = 32 * 1024
 
 const auth = z
   .strictObject({

@@ -1,0 +1,64 @@
+import { claimOf, isWordList } from './claim-values.ts'
+import { covers, GRANT } from './grants.ts'
+import { CERTIFICATE_CLAIMS, type IssuerSpec, type Rule } from './issuers.ts'
+import { fitsName, PLACEHOLDER } from './rules.ts'
+
+/** What is wrong with a rule, as the rest of a sentence, and how to correct it. */
+export type Flaw = readonly [what: string, hint: string]
+
+/** Other products write Keycloak's nested claims with dots, or as JSONPath. Any other name may really contain dots. */
+const DOTTED_PATH = /^(?:\$\.|(?=(?:realm|resource)_access\.))(.*)$/s
+const BAD_POINTER = /\/\/|\/$|~(?![01])/
+
+/** Finds what keeps a rule from ever giving anything. `rule-outcomes.ts` explains what depends on the caller. */
+export function flawOf(rule: Rule, issuer: IssuerSpec): Flaw | undefined {
+  const { grants = [], within = [], limits = {} } = rule
+  if (grants.length + within.length + Object.keys(limits).length === 0)
+    return ['has no effect', 'Give it `grants`, `within` or `limits`.']
+  const flaw = claimFlaw(rule.claim, issuer) ?? valueFlaw(rule, issuer)
+  return flaw && [`cannot match: ${flaw[0]}`, flaw[1]]
+}
+
+function claimFlaw(claim: string, { kind }: IssuerSpec): Flaw | undefined {
+  if (kind === 'certificate' && !CERTIFICATE_CLAIMS.some((known) => known === claim))
+    return [`certificates have no claim '${claim}'`, 'Use cn, uri or dns.']
+  const dotted = DOTTED_PATH.exec(claim)?.[1]
+  if (dotted !== undefined)
+    return ['dots do not lead into nested claims', `Write the claim as ${claimOf(dotted.split('.'))}`]
+  if (claim.startsWith('/') && BAD_POINTER.test(claim))
+    return [
+      `'${claim}' is not a JSON pointer to a claim`,
+      'Write a claim that is named by a URL without a slash in front. Within a pointer, write / as ~1 and ~ as ~0.',
+    ]
+  return undefined
+}
+
+function valueFlaw({ claim, value, grants = [], within = [] }: Rule, issuer: IssuerSpec): Flaw | undefined {
+  if (value === undefined) return undefined
+  const isPrefix = value.endsWith('*')
+  const text = isPrefix ? value.slice(0, -1) : value
+  const isWildcardCertificate = issuer.kind === 'certificate' && /^\*\.[^*]+$/.test(value)
+  if (text.includes('*') && !isWildcardCertificate)
+    return [
+      'an asterisk works only at the end of `value`',
+      'Use a prefix, or a claim that holds only the part that you want to compare.',
+    ]
+  if (text.includes(PLACEHOLDER))
+    return ['{sub} works only in `grants` and `within`', 'Leave out `value` to match every subject.']
+  if (isWordList(claim) && text.includes(' '))
+    return [`the words of '${claim}' are compared one by one`, 'Write one rule for each word.']
+  // Whether `within` covers a grant with {sub} depends on the caller.
+  const widest = within.map((grant) => grant.replace(/\{sub\}.*/, '*'))
+  if (within.length > 0 && !isPrefix && !(GRANT.test(value) && covers(widest, value)))
+    return [`'${value}' is no grant that \`within\` covers`, 'Use `grants` instead, or leave out `value`.']
+  if (issuer.kind === 'certificate') return undefined
+  if (claim === 'iss' && !(isPrefix ? issuer.issuer.startsWith(text) : issuer.issuer === text))
+    return ['`iss` always equals `issuer`', 'Leave out `value` to match every caller.']
+  const needsSubject = [...grants, ...within].some((grant) => grant.includes(PLACEHOLDER))
+  if (needsSubject && claim === (issuer.subjectClaim ?? 'sub') && text !== '' && !fitsName(text))
+    return [
+      `a subject such as '${value}' cannot replace {sub}`,
+      'That needs 1 to 64 letters, digits, _ or -. Write the names out, or choose another `subjectClaim`.',
+    ]
+  return undefined
+}
