@@ -58,9 +58,16 @@ export function loginProblem(title: string, detail: string, hint: string): Synod
   return new SynodProblem({ ...problemIn(''), code: 'unauthenticated', title, detail, hint })
 }
 
-/** Loads the page again, so that nothing of the user's data stays in memory. */
+/** Other tabs have records and a token in memory too. */
+const logouts = new BroadcastChannel('synod.logout')
+logouts.addEventListener('message', () => location.reload())
+// The Back button restores a page from memory, possibly after a logout.
+addEventListener('pageshow', ({ persisted }) => persisted && isLoggedIn.peek() && location.reload())
+
+/** Loads every tab again, so that nothing of the user's data stays in memory. */
 export async function logOut(): Promise<void> {
   await api.POST('/v1/logout')
+  logouts.postMessage('')
   location.reload()
 }
 

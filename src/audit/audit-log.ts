@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import type { Logger } from '../observability/logger.ts'
 import type { Timers } from '../time/clock.ts'
 import type { BrokerId } from '../types/ids.ts'
@@ -8,8 +9,12 @@ import { TopicWriter, type AuditDestination } from './topic-writer.ts'
 
 /** How long a stopping broker waits for the audit topic. */
 const FLUSH_MS = 1_500
-/** Callers choose the paths and fields, and no client can trim the audit topic, so their length is bounded. */
+/** No client can trim the audit topic, so a request without an effect cannot put longer texts into it. No valid path is longer. */
 const TEXT_LENGTH_MAX = 600
+/** These could steer the terminal of a reader, or reorder what it shows. */
+const INVISIBLE = /[\p{Cc}\p{Cf}]/gu
+/** The losses of further principals are counted together. */
+const LOSERS_MAX = 100
 
 export interface AuditLogOptions {
   readonly broker: BrokerId
@@ -28,6 +33,8 @@ export class AuditLog implements Audit {
   readonly #options: AuditLogOptions
   readonly #refusals: RefusalWindow
   readonly #writer: TopicWriter
+  /** Events that found no room in the buffer, by principal, until the topic has their counts. */
+  readonly #losses = new Map<string | undefined, number>()
   #destination: AuditDestination | undefined
   #isStopped = false
 
@@ -45,7 +52,7 @@ export class AuditLog implements Audit {
         { reason: String(error) },
         'Appends to the audit topic keep failing. The broker buffers the events and retries.',
       )
-    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck })
+    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck, onRoom: () => this.#recordLosses() })
   }
 
   /** Events that are missing from the topic. */
@@ -105,16 +112,45 @@ export class AuditLog implements Audit {
 
   #store(event: AuditEvent): void {
     const { broker, wallMs } = this.#options
-    this.#writer.add(JSON.stringify({ time: new Date(wallMs()).toISOString(), broker, ...event }))
+    const json = JSON.stringify({ time: new Date(wallMs()).toISOString(), broker, ...event })
+    if (this.#writer.add(json, { isMinor: !mayHaveEffect(event) })) return
+    const isNamed = this.#losses.size < LOSERS_MAX || this.#losses.has(event.principal)
+    const principal = isNamed ? event.principal : undefined
+    this.#losses.set(principal, (this.#losses.get(principal) ?? 0) + 1)
+  }
+
+  /** Tells the readers of the topic whose events they must look up in this broker's log. */
+  #recordLosses(): void {
+    const losses = [...this.#losses]
+    this.#losses.clear()
+    for (const [principal, count] of losses)
+      this.#store({ event: 'events-lost', outcome: 'done', target: '*', principal, count })
   }
 }
 
+function mayHaveEffect({ outcome, code }: AuditEvent): boolean {
+  return outcome === 'done' || code === 'outcome-unknown' || code === 'internal'
+}
+
+/** The fields of a change stay whole, and names that a caller chooses below them, such as claims, hide nothing. */
 function withoutSecrets(event: AuditEvent): AuditEvent {
-  const clean = (name: string, value: unknown) => {
-    if (SECRET_NAMES.includes(name)) return HIDDEN
-    return typeof value === 'string' ? shorten(value) : value
+  const isWhole = mayHaveEffect(event)
+  function clean(this: unknown, name: string, value: unknown): unknown {
+    if (this === event.changes && SECRET_NAMES.includes(name)) return HIDDEN
+    if (typeof value !== 'string') return value
+    return (isWhole && this !== event ? value : shorten(value)).replaceAll(INVISIBLE, codeOf)
   }
-  return JSON.parse(redact(JSON.stringify(event, clean))) as AuditEvent
+  const safe = JSON.parse(redact(JSON.stringify(event, clean))) as AuditEvent
+  const altered = (['principal', 'target'] as const).filter((name) => safe[name] !== event[name])
+  if (altered.length === 0) return safe
+  return {
+    ...safe,
+    hashes: Object.fromEntries(altered.map((name) => [name, hash('sha256', event[name]!).slice(0, 16)])),
+  }
+}
+
+function codeOf(character: string): string {
+  return `<U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}>`
 }
 
 function shorten(text: string): string {

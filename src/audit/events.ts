@@ -10,6 +10,10 @@ export interface AuditEvent {
   readonly principal?: string | undefined
   readonly name?: string | undefined
   readonly address?: string | undefined
+  /** The trusted proxy that has named `address`. */
+  readonly proxy?: string | undefined
+  /** Present if `principal` or `target` was hidden or cut: the start of the SHA-256 of each original. */
+  readonly hashes?: Readonly<Record<string, string>> | undefined
   readonly requestId?: string | undefined
   readonly code?: ErrorCode | undefined
   /** The grants that the caller lacked. */
@@ -17,7 +21,7 @@ export interface AuditEvent {
   /** The sentence of the error. */
   readonly detail?: string | undefined
   readonly changes?: Readonly<Record<string, unknown>> | undefined
-  /** For a summary: how many further refusals it stands for. */
+  /** For a summary: how many further refusals or lost events it stands for. */
   readonly count?: number | undefined
 }
 

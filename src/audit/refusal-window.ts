@@ -1,10 +1,13 @@
 import type { Timer, Timers } from '../time/clock.ts'
-import { networkOf } from '../types/holder.ts'
+import { ANONYMOUS_GROUP, networkOf } from '../types/holder.ts'
 import type { AuditEvent } from './events.ts'
 
 export const WINDOW_MS = 60_000
-/** The different refusals that one window names: of one caller, and of all callers together. */
-export const KINDS_MAX = { perCaller: 20, total: 500 }
+/**
+ * The different refusals that one window names. A source is the address of a stranger, or one operation of a caller with
+ * credentials. The two have separate totals, because anyone can use up that of the strangers.
+ */
+export const KINDS_MAX = { perSource: 20, strangers: 500, callers: 5_000 }
 
 interface Tally {
   readonly event: AuditEvent
@@ -22,6 +25,7 @@ export class RefusalWindow {
   readonly #emit: (event: AuditEvent) => void
   readonly #tallies = new Map<string, Tally>()
   readonly #kindCounts = new Map<string, number>()
+  #totals = { strangers: 0, callers: 0 }
   #timer: Timer | undefined
 
   constructor(timers: Timers, emit: (event: AuditEvent) => void) {
@@ -31,14 +35,27 @@ export class RefusalWindow {
 
   add(event: AuditEvent): void {
     this.#timer ??= this.#timers.later(() => this.close(), WINDOW_MS)
-    const { principal, address } = event
-    const caller = `${principal} ${networkOf(address ?? '')}`
-    const kind = `${caller} ${event.event} ${event.code} ${event.scope} ${event.target}`
+    const { principal, name, address } = event
+    const network = networkOf(address ?? '')
+    const kind = `${principal} ${name} ${network} ${event.event} ${event.code} ${event.scope} ${event.target}`
     if (this.#tallies.has(kind)) return this.#count(kind, event)
-    const kindCount = this.#kindCounts.get(caller) ?? 0
-    if (kindCount >= KINDS_MAX.perCaller) return this.#count(caller, { ...OTHER, principal, address })
-    if (this.#tallies.size >= KINDS_MAX.total) return this.#count('', OTHER)
-    this.#kindCounts.set(caller, kindCount + 1)
+    const side = (principal ?? ANONYMOUS_GROUP) === ANONYMOUS_GROUP ? 'strangers' : 'callers'
+    const source = side === 'strangers' ? network : `${principal} ${event.event}`
+    const kindCount = this.#kindCounts.get(source) ?? 0
+    if (kindCount >= KINDS_MAX.perSource)
+      return this.#count(source, {
+        ...OTHER,
+        ...(side === 'callers' && { event: event.event }),
+        principal,
+        address,
+      })
+    if (this.#totals[side] >= KINDS_MAX[side]) {
+      const isNamed =
+        side === 'callers' && (this.#tallies.has(principal!) || this.#tallies.size < 2 * KINDS_MAX.callers)
+      return isNamed ? this.#count(principal!, { ...OTHER, principal, address }) : this.#count('*', OTHER)
+    }
+    this.#totals[side]++
+    this.#kindCounts.set(source, kindCount + 1)
     this.#tallies.set(kind, { event, count: 0 })
     this.#emit(event)
   }
@@ -51,6 +68,7 @@ export class RefusalWindow {
       if (count > 0) this.#emit({ ...event, requestId: undefined, count })
     this.#tallies.clear()
     this.#kindCounts.clear()
+    this.#totals = { strangers: 0, callers: 0 }
   }
 
   #count(kind: string, event: AuditEvent): void {

@@ -26,6 +26,8 @@ export interface TopicWriterOptions {
   readonly newId: () => string
   /** Called once for each period in which events are dropped. */
   readonly onLoss: () => void
+  /** Called when such a period has ended, and the buffer is empty again. */
+  readonly onRoom: () => void
   /** Called once for each period in which appends keep failing. */
   readonly onStuck: (error: unknown) => void
 }
@@ -59,17 +61,23 @@ export class TopicWriter {
     this.#appendSoon()
   }
 
-  add(json: string): void {
+  /** Returns false if the event is dropped. Minor events get half of the buffer, so a flood of them displaces no other. */
+  add(json: string, { isMinor }: { readonly isMinor: boolean }): boolean {
     const value = Buffer.from(json)
-    if (this.#buffer.length >= BUFFER_MAX.events || this.#bufferedBytes + value.length > BUFFER_MAX.bytes) {
+    const share = isMinor ? 0.5 : 1
+    if (
+      this.#buffer.length >= BUFFER_MAX.events * share ||
+      this.#bufferedBytes + value.length > BUFFER_MAX.bytes * share
+    ) {
       this.lostCount++
       if (!this.#isLosing) this.#options.onLoss()
       this.#isLosing = true
-      return
+      return false
     }
     this.#buffer.push(value)
     this.#bufferedBytes += value.length
     this.#appendSoon()
+    return true
   }
 
   /** Tries to append the buffer now, and waits for at most `timeoutMs`. Never rejects. */
@@ -90,7 +98,10 @@ export class TopicWriter {
   }
 
   #appendSoon(): void {
-    if (this.#pause === undefined && this.#buffer.length > 0) void this.#append()
+    // A caller could otherwise fill the buffer within one pause.
+    const isBatchFull = this.#buffer.length >= BATCH_MAX.events || this.#bufferedBytes >= BATCH_MAX.bytes
+    const isDue = this.#pause === undefined || (isBatchFull && this.#failureCount === 0)
+    if (isDue && this.#buffer.length > 0) void this.#append()
   }
 
   async #append(): Promise<void> {
@@ -152,7 +163,9 @@ export class TopicWriter {
     for (const { length } of this.#buffer.splice(0, count)) this.#bufferedBytes -= length
     this.#attemptedCount = 0
     this.#failureCount = 0
+    if (!this.#isLosing || this.#buffer.length > 0) return
     this.#isLosing = false
+    this.#options.onRoom()
   }
 }
 

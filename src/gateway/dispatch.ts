@@ -101,6 +101,7 @@ export class Dispatcher {
       rule: 'public',
       host,
       address,
+      peer: addresses.peerOf(request),
       meter: new Meter(usage, UNKNOWN_CALLER, address),
       changes: undefined,
       operationId: '',

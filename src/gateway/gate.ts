@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http'
 
 import { isStranger, UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
-import type { Target } from '../access/requirements.ts'
+import { Refusal, type Target } from '../access/requirements.ts'
+import { SynodError } from '../errors.ts'
 import type { Meter } from '../limits/meter.ts'
 import { FairScheduler } from './follow/fair-scheduler.ts'
 import type { Problem } from './problem.ts'
@@ -18,7 +19,7 @@ const STRANGERS_PER_ITERATION = 4
 /** An HTTP request or a WebSocket handshake, while its caller is being checked. */
 export interface Arrival extends Pick<
   RequestContext,
-  'ports' | 'options' | 'requestId' | 'path' | 'host' | 'address' | 'meter'
+  'ports' | 'options' | 'requestId' | 'path' | 'host' | 'address' | 'peer' | 'meter'
 > {
   principal: Principal
   changes: Map<string, unknown> | undefined
@@ -61,6 +62,8 @@ export class Gate {
    * wait, so a produce request pays for none. Errors: those of `admit` and `terms.limit`.
    */
   admit(request: IncomingMessage, arrival: Arrival, terms: Terms): Promise<void> | undefined {
+    // Otherwise a client could hide its address from the audit log and the limits by resetting the connection.
+    if (arrival.peer === '') throw new ClientGone('The client went away before its request began.')
     const found = admit(arrival.ports, request, terms.rule, terms.target)
     if (found instanceof Promise) return found.then((principal) => this.#enter(principal, arrival, terms))
     return this.#enter(found, arrival, terms)
@@ -69,11 +72,13 @@ export class Gate {
   /** Records the error in the audit log, and sends it as a problem. Never rejects. */
   async reject(request: IncomingMessage, arrival: Arrival, rejection: Rejection): Promise<void> {
     const { error, isIdempotent, send, abort } = rejection
-    await this.pace(arrival.principal)
+    const limited = chargeRefusal(arrival, error)
+    // Limits cannot stop a caller that ignores them.
+    await this.pace(isLimited(error) ? UNKNOWN_CALLER : arrival.principal)
     reportSafely(arrival, abort, () => {
       auditError(arrival, arrival.operationId, error)
       if (error instanceof ClientGone) return
-      const problem = withCredentialsHint(describeError(arrival, error, isIdempotent), request)
+      const problem = withCredentialsHint(describeError(arrival, limited ?? error, isIdempotent), request)
       send(withResourceMetadata(problem, arrival.ports, arrival.host))
     })
   }
@@ -88,11 +93,28 @@ export class Gate {
     return mustQueue ? this.#strangers.enter(1) : undefined
   }
 
-  #enter(principal: Principal, arrival: Arrival, { limit, audit }: Terms): Promise<void> | undefined {
+  #enter(principal: Principal, arrival: Arrival, { rule, limit, audit }: Terms): Promise<void> | undefined {
     arrival.principal = arrival.meter.principal = principal
     limit(arrival.meter)
     if (audit === 'change') arrival.changes = new Map()
     else if (audit === 'secret-use') auditSecretUse(arrival, arrival.operationId)
-    return this.pace(principal)
+    // Documents are free, because anyone can have them without credentials, but then at the pace of a stranger.
+    const isFree = rule === 'public' && principal.limits.requestsPerSecond !== undefined
+    return this.pace(isFree ? UNKNOWN_CALLER : principal)
   }
+}
+
+/** A request that lacks a grant counts like any other. Returns the error if the caller has reached its limit. */
+function chargeRefusal({ principal, meter }: Arrival, error: unknown): unknown {
+  if (principal !== UNKNOWN_CALLER || !(error instanceof Refusal)) return undefined
+  try {
+    meter.principal = error.principal
+    return meter.admitRequest()
+  } catch (limited) {
+    return limited
+  }
+}
+
+function isLimited(error: unknown): boolean {
+  return error instanceof SynodError && error.code === 'rate-limited'
 }

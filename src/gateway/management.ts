@@ -2,10 +2,9 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Health } from '../types/status.ts'
-import { isLoopback } from '../types/loopback.ts'
 import { isProbePath, probeResponse } from './admin/probes.ts'
 import type { GatewayOptions } from './options.ts'
-import { isUnknownHost } from './server/cors.ts'
+import { mayBeRebound } from './server/cors.ts'
 
 export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log'> {
   health(): Health
@@ -50,19 +49,23 @@ export class ManagementServer {
     return closed
   }
 
-  async #respond(
-    { method, url = '', headers, socket }: IncomingMessage,
-    response: ServerResponse,
-  ): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { method, url = '' } = request
     // One request per connection, so that idle clients cannot take the place of a probe.
     const send = (status: number, type: string, body: string): void =>
       void response
-        .writeHead(status, { 'Content-Type': type, 'Cache-Control': 'no-store', Connection: 'close' })
+        .writeHead(status, {
+          'Content-Type': type,
+          'Cache-Control': 'no-store',
+          'X-Content-Type-Options': 'nosniff',
+          'Cross-Origin-Resource-Policy': 'same-origin',
+          Connection: 'close',
+        })
         .end(body)
     const reject = (status: number, title: string, detail: string, hint: string): void =>
       send(status, 'application/problem+json', JSON.stringify({ status, title, detail, hint }))
-    // A web page whose host name resolves to the loopback address could otherwise read the names of all topics.
-    if (isLoopback(socket.localAddress) && isUnknownHost(headers.host ?? '', () => NO_NAMES))
+    // A web page whose host name resolves to this broker could otherwise read the names of all topics.
+    if (mayBeRebound(request, () => NO_NAMES))
       return reject(
         403,
         'Forbidden',

@@ -192,6 +192,8 @@ const IDEMPOTENT_RETRY_HINT =
   'minutes by default).'
 const GROUP_RETRY_HINT = 'Retry the same request. Calls to a consumer group are safe to repeat.'
 const DEFAULT_RETRY_AFTER_MS = 1_000
+/** Problems quote the request, and the problem of a batch repeats them for each record. */
+const TEXT_LENGTH_MAX = 1_000
 
 /** Whether a path belongs to the HTTP API of consumer groups. */
 export function isGroupPath(path: string): boolean {
@@ -221,17 +223,21 @@ export function toProblem(
     type: `/problems/${code}`,
     title: kind.title,
     status,
-    detail: known?.message ?? 'The broker failed to process this request.',
-    instance,
+    detail: shorten(known?.message ?? 'The broker failed to process this request.'),
+    instance: shorten(instance),
     code,
     retryable: kind.retryable || isSafeToRetry,
     sideEffects: kind.sideEffects,
     hint: isGroupRetry
       ? GROUP_RETRY_HINT
-      : (known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code])),
+      : shorten(known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code])),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   })
+}
+
+function shorten(text: string): string {
+  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
 }
 
 /** Repeats parts of the problem as headers, for clients that ignore the body. */

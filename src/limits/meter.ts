@@ -9,6 +9,11 @@ const PAUSE_MS_MAX = 500
 /** The broker cannot know when another stream will close. */
 const STREAM_RETRY_MS = 1_000
 
+/** The share of a request that small work counts as: a frame, a further partition, or an ack that finishes nothing. */
+export const SMALL_COST = 0.1
+/** A request may read or write this many partitions at no extra cost. */
+const FREE_PARTITIONS = 10
+
 const UNITS: Readonly<Record<LocalLimit, string>> = {
   requestsPerSecond: 'requests per second',
   produceBytesPerSecond: 'produced bytes per second',
@@ -66,6 +71,20 @@ export class Meter {
     if (limits[rate] !== undefined) this.#usage.spent(this.callerId, limits)[rate] += amount
   }
 
+  /** Pays for a request that reads or writes this many partitions. */
+  payPartitions(count: number): void {
+    if (count > FREE_PARTITIONS) this.pay('requestsPerSecond', (count - FREE_PARTITIONS) * SMALL_COST)
+  }
+
+  /**
+   * Undefined if the bucket is above zero. Otherwise it waits for the present debt, but not for later payments, so a
+   * connection that floods cannot starve the caller's other ones.
+   */
+  payOff(rate: Rate, isWanted: () => boolean): Promise<void> | undefined {
+    const waitMs = this.#waitMs(rate)
+    return waitMs === 0 ? undefined : this.#pauseFor(waitMs, rate, isWanted)
+  }
+
   /** Undefined if the bucket is above zero. Otherwise a promise that resolves when it is worth asking again. */
   pause(rate: Rate): Promise<void> | undefined {
     const waitMs = this.#waitMs(rate)
@@ -104,6 +123,17 @@ export class Meter {
     if (limit === undefined) return undefined
     if (name === 'streams') return Math.max(0, limit - this.#usage.streamCount(this.callerId))
     return Math.max(0, Math.floor(limit * BURST_SECONDS - this.#usage.spent(this.callerId, limits)[name]))
+  }
+
+  async #pauseFor(waitMs: number, rate: Rate, isWanted: () => boolean): Promise<void> {
+    for (
+      let leftMs = waitMs;
+      leftMs > 0 && isWanted();
+      leftMs = Math.min(leftMs - PAUSE_MS_MAX, this.#waitMs(rate))
+    ) {
+      this.#usage.countLimited(rate)
+      await sleep(this.#usage.timers, Math.min(leftMs, PAUSE_MS_MAX))
+    }
   }
 
   #waitMs(rate: Rate): number {

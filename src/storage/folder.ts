@@ -1,6 +1,10 @@
-import { mkdir, open, readFile, rename, stat } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { chmod, mkdir, open, readdir, readFile, rename, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { DataFolderError } from './storage-errors.ts'
+
+/** The permissions of the group and of all other users. */
+const OTHERS = 0o077
+const STICKY = 0o1000
 
 /** Makes the creation, renaming and removal of files in the folder durable. */
 export async function syncFolder(path: string): Promise<void> {
@@ -12,14 +16,30 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Creates the folder if it does not exist. Throws DataFolderError on failure. */
+/** Creates the folder if it does not exist, and closes it to other users. Throws DataFolderError on failure. */
 export async function makeFolder(path: string): Promise<void> {
   try {
     await mkdir(path, { recursive: true })
+    await makePrivate(path)
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
     throw new DataFolderError(`The data folder ${path} cannot be created (${reason}).`, { cause: error })
   }
+}
+
+/**
+ * Closes a database to other users, even if the data folder belongs to another user, as a mounted volume often does.
+ * The mode of its folder also covers the files that LevelDB creates later.
+ */
+export async function makeDatabasePrivate(path: string): Promise<void> {
+  await makePrivate(path)
+  for (const name of await readdir(path).catch(() => [])) await makePrivate(join(path, name))
+}
+
+/** Leaves a shared folder such as /tmp as it is. Some volumes have no modes, which must not stop a broker. */
+async function makePrivate(path: string): Promise<void> {
+  const mode = (await stat(path).catch(() => undefined))?.mode ?? 0
+  if ((mode & OTHERS) !== 0 && (mode & STICKY) === 0) await chmod(path, mode & ~OTHERS).catch(() => {})
 }
 
 export async function exists(path: string): Promise<boolean> {
@@ -57,7 +77,7 @@ export function unreadable(path: string, cause: unknown): DataFolderError {
 
 /** Replaces a file atomically and durably. */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const file = await open(`${path}.new`, 'w')
+  const file = await open(`${path}.new`, 'w', 0o600)
   try {
     await file.writeFile(text)
     await file.sync()

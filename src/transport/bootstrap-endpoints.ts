@@ -9,6 +9,7 @@ import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson }
 import { Challenges } from './challenges.ts'
 import { dial, tlsMismatch, type DialTls } from './dial.ts'
 import { KeyRing } from './key-ring.ts'
+import { BOOTSTRAP_BYTES_MAX } from './limits.ts'
 import {
   freshNonce,
   HEADER,
@@ -137,7 +138,7 @@ export class BootstrapEndpoints {
     const from = brokerHeader(request, HEADER.FROM)
     const nonce = headerOf(request, HEADER.NONCE)
     const challenge = headerOf(request, HEADER.CHALLENGE) ?? ''
-    const body = await readBody(request)
+    const body = await readBody(request, BOOTSTRAP_BYTES_MAX)
     const proofOf = (key: Buffer) => prove(key, 'form', [from, nonce ?? '', challenge, body.toString('utf8')])
     if (!isNonce(nonce) || !isProven(headerOf(request, HEADER.PROOF), this.#keys, proofOf))
       throw notAuthenticated()

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BrokerId } from '../types/ids.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
-import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS } from './limits.ts'
+import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS, JSON_VALUES_MAX } from './limits.ts'
 
 /** An error that the internal listener returns as a problem document. */
 export class RequestProblem extends Error {
@@ -46,7 +46,7 @@ export function sendProblem(
 }
 
 /** Reads a finite body. Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
-export function readBody(message: IncomingMessage): Promise<Buffer> {
+export function readBody(message: IncomingMessage, bytesMax = JSON_BODY_BYTES_MAX): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let byteLength = 0
@@ -63,10 +63,8 @@ export function readBody(message: IncomingMessage): Promise<Buffer> {
     message.on('data', (chunk: Buffer) => {
       byteLength += chunk.length
       chunks.push(chunk)
-      if (byteLength > JSON_BODY_BYTES_MAX) {
-        fail(
-          new RequestProblem(413, 'Body too large', `The body has more than ${JSON_BODY_BYTES_MAX} bytes.`),
-        )
+      if (byteLength > bytesMax) {
+        fail(new RequestProblem(413, 'Body too large', `The body has more than ${bytesMax} bytes.`))
       }
     })
     message.on('end', () => {
@@ -81,6 +79,11 @@ export function readBody(message: IncomingMessage): Promise<Buffer> {
 
 /** Throws RequestProblem 400. */
 export function parseJson(body: Buffer): unknown {
+  // Commas, braces and brackets. Large messages are large because of their base64, which has none.
+  let valueCount = 0
+  for (let at = 0; at < body.length; at++)
+    if ((body[at] === 0x2c || (body[at]! | 0x20) === 0x7b) && ++valueCount > JSON_VALUES_MAX)
+      throw new RequestProblem(400, 'Malformed JSON', `The body has more than ${JSON_VALUES_MAX} values.`)
   try {
     return JSON.parse(body.toString('utf8'), withoutPrototype)
   } catch (error) {

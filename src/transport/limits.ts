@@ -66,6 +66,9 @@ export const HEADERS_TIMEOUT_MS = 5_000
 export const CONNECTIONS_CHECK_MS = 1_000
 /** Applies to JSON messages and bootstrap requests. */
 export const JSON_BODY_BYTES_MAX = 4 * MIB
+/** A bootstrap request is read before its proof can be checked. It names at most seven voters. */
+export const BOOTSTRAP_BYTES_MAX = 16 * 1024
+export const JSON_VALUES_MAX = 20_000
 export const JSON_BODY_TIMEOUT_MS = 30_000
 /** Maximum number of unused challenges. */
 export const CHALLENGES_MAX = 256

@@ -182,7 +182,7 @@ test('keys and tokens in a cluster of three brokers', async (t) => {
 
   await t.test('only the caller’s own cache may keep its records', async () => {
     const { headers } = await as(admin, 'GET /v1/topics/orders/partitions/0/records/0')
-    assert.equal(headers.get('cache-control'), 'private, no-cache')
+    assert.equal(headers.get('cache-control'), 'no-store')
   })
 
   await t.test(

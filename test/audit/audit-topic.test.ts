@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { test, type TestContext } from 'node:test'
 import { CLUSTER_SECRET } from '../../src/access/principal.ts'
 import { KINDS_MAX, RefusalWindow, WINDOW_MS } from '../../src/audit/refusal-window.ts'
@@ -42,7 +43,7 @@ async function scene(t: TestContext) {
 }
 
 test('with full disks, keys can still be changed; events wait, and the excess is counted', async (t) => {
-  const { cluster, key, audit, record, drained, targets } = await scene(t)
+  const { cluster, key, audit, record, drained, stored, targets } = await scene(t)
   for (const broker of cluster.brokers) broker.space = { freeBytes: 10, full: true }
   await cluster.pass(6_000)
   for (let count = 0; count < BUFFER_MAX.events + 7; count++) record(1, String(count))
@@ -54,7 +55,59 @@ test('with full disks, keys can still be changed; events wait, and the excess is
   for (const broker of cluster.brokers) broker.space = { freeBytes: 2 ** 40, full: false }
   await drained(1)
   const expected = Array.from({ length: BUFFER_MAX.events }, (_, count) => String(count))
-  assert.deepEqual(await targets(1), ['first', ...expected])
+  assert.deepEqual(await targets(1), ['first', ...expected, '*'])
+  const { event, count } = (await stored(1)).at(-1)!
+  assert.deepEqual([event, count], ['events-lost', 7])
+})
+
+test('a flood of events neither fills the buffer between appends, nor displaces changes during an outage', async (t) => {
+  const { cluster, audit, record, drained, stored } = await scene(t)
+  const flood = (count: number) => {
+    for (let index = 0; index < count; index++)
+      audit(1).record({ event: 'test', outcome: 'failed', target: 'flood', principal: 'key:noisy' })
+  }
+  for (let round = 0; round < 6; round++) {
+    flood(1_000)
+    await cluster.pass(100)
+  }
+  assert.equal(audit(1).lostCount, 0)
+  await drained(1)
+  flood(BUFFER_MAX.events)
+  record(1, 'real')
+  await drained(1)
+  const [real, lost] = (await stored(1)).slice(-2)
+  assert.equal(real?.target, 'real')
+  assert.deepEqual([lost?.event, lost?.principal, lost?.count], ['events-lost', 'key:noisy', 5_000])
+})
+
+test('a change is recorded whole, and a hidden principal can still be identified', async (t) => {
+  const { audit, drained, stored } = await scene(t)
+  const changes = { url: 'a'.repeat(700), rule: { token: 'back\u202edoor' } }
+  const principal = 'jwt:corp/eyJa.eyJb'
+  for (const outcome of ['done', 'failed'] as const)
+    audit(1).record({ event: 'test', outcome, target: '/', principal, changes })
+  await drained(1)
+  const [, done, failed] = await stored(1)
+  assert.deepEqual(done?.changes, { url: changes.url, rule: { token: 'back<U+202E>door' } })
+  assert.deepEqual(done?.hashes, { principal: hash('sha256', principal).slice(0, 16) })
+  assert.equal(String(failed?.changes?.['url']).length, 600)
+})
+
+test('neither strangers nor a caller’s own other refusals hide a refusal', () => {
+  const clock = new VirtualClock()
+  const events: AuditEvent[] = []
+  const window = new RefusalWindow(clock, (event) => events.push(event))
+  const refuse = (event: string, target: string, who: object = { principal: 'key:a', address: '10.0.0.1' }) =>
+    window.add({ event, outcome: 'refused', target, ...who })
+  for (let count = 0; count < 1_000; count++) {
+    refuse('getTopic', '/', { address: `botnet ${count}` })
+    refuse('getTopic', `/${count}`)
+  }
+  refuse('deleteTopic', '/payroll')
+  assert.equal(events.at(-1)!.target, '/payroll')
+  clock.advance(WINDOW_MS)
+  const summary = events.find(({ principal, count }) => principal === 'key:a' && count !== undefined)
+  assert.deepEqual([summary?.event, summary?.count], ['getTopic', 1_000 - KINDS_MAX.perSource])
 })
 
 test('an append whose reply is lost is stored once, even if more events have arrived', async (t) => {
@@ -100,13 +153,13 @@ test('a flood of refusals gives a bounded number of events, whose counts add up'
   const refuse = (address: string, target: string) =>
     window.add({ event: 'getTopic', outcome: 'refused', address, target })
   for (let count = 0; count < 5_000; count++) refuse(`2001:db8::${count}`, `/${count}`)
-  assert.equal(events.length, KINDS_MAX.perCaller)
+  assert.equal(events.length, KINDS_MAX.perSource)
   refuse('other', '/')
   refuse('other', '/')
   assert.equal(events.at(-1)!.address, 'other')
   for (let count = 0; count < 5_000; count++) refuse(`botnet ${count}`, '/')
   clock.advance(WINDOW_MS)
-  assert.ok(events.length <= KINDS_MAX.total + 3, String(events.length))
+  assert.ok(events.length <= KINDS_MAX.strangers + 3, String(events.length))
   assert.equal(
     events.reduce((sum, { count = 1 }) => sum + count, 0),
     10_002,

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
@@ -89,14 +90,76 @@ test('the audit log of three brokers', async (t) => {
     await as(key, 'PUT /v1/topics/auto/groups/g')
     const { headers } = await as(key, 'PUT /v1/topics/auto/groups/g', { body: { from: 'x'.repeat(60_000) } })
     const { changes } = await event({ requestId: headers.get('request-id')! })
-    assert.equal(String(changes?.['from']).length, 600)
+    assert.equal(changes, undefined)
   })
+
+  await t.test(
+    'records a group that its first use creates, over HTTP and both kinds of socket',
+    async (each) => {
+      const { id, key } = await createKey(['read:auto', 'join:*'])
+      await as(key, 'POST /v1/topics/auto/groups/http/next')
+      await openSocket(each, `${url}/v1/topics/auto/subscribe?group=simple`, bearer(key))
+      const session = await openSession(each, url, { credential: key })
+      session.send(subscribeFrame('s', 'auto', { group: { name: 'session' } }))
+      for (const group of ['http', 'simple', 'session'])
+        await event({
+          principal: `key:${id}`,
+          event: 'createGroup',
+          target: `/v1/topics/auto/groups/${group}`,
+        })
+    },
+  )
+
+  await t.test('no choice of a name or a spelling hides a change', async () => {
+    for (const name of ['eyJa.eyJb', 'synod_token_payroll-of-the-year'])
+      for (const [line, body] of [
+        [`PUT /v1/topics/${name}`],
+        [`POST /v1/topics/${name}/records`, 1],
+        [`PUT /v1/topics/auto/groups/${name}`],
+        [`POST /v1/topics/auto/groups/${name}/next`],
+        ['POST /v1/keys', { name, grants: [] }],
+        ['POST /v1/keys', { name: 'plain', grants: [`read:${name}`] }],
+      ] as const)
+        assert.match(String((await as(admin, line, { body })).body['detail']), /looks like a key/, line)
+
+    const long = 'o'.repeat(240)
+    await as(admin, `PUT /v1/topics/${'%6f'.repeat(240)}`, { body: { partitions: 1 } })
+    await event({ event: 'createTopic', target: `/v1/topics/${long}`, outcome: 'done' })
+  })
+
+  await t.test(
+    'a client that resets its connection at once is recorded with its address, or does nothing',
+    async () => {
+      const { id, key } = await createKey(['manage:*'])
+      const { port } = new URL(url)
+      // The broker accepts the connection only after it has been reset.
+      cluster.signal('1', 'SIGSTOP')
+      try {
+        const socket = connect(Number(port), '127.0.0.1')
+        const request = `PUT /v1/topics/reset HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${key}\r\n\r\n`
+        await new Promise((resolve) => socket.write(request, resolve))
+        await once(socket.resetAndDestroy(), 'close')
+      } finally {
+        cluster.signal('1', 'SIGCONT')
+      }
+      await within(20_000, async () => assert.ok((await as(key, 'PUT /v1/topics/after-reset')).status < 300))
+      const events = matching(logged('1'), { principal: `key:${id}` })
+      assert.deepEqual(new Set(events.map(({ address }) => address)), new Set(['127.0.0.1']))
+      const exists = (await as(key, 'GET /v1/topics/reset')).status === 200
+      assert.equal(
+        exists,
+        events.some(({ target }) => target === '/v1/topics/reset'),
+      )
+    },
+  )
 
   await t.test('records the cluster secret in a session that began as anonymous', async (each) => {
     await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: ['read:auto'] } })
     const session = await openSession(each, url)
     session.send({ type: 'auth', id: '1', token: clusterSecretToken(devSecret(cluster.folder)) })
     await session.next('authenticated')
+    session.send(subscribeFrame('s', 'auto'))
+    await event({ principal: 'cluster-secret', event: 'frame:subscribe', target: '/v1/topics/auto' })
     await as(admin, 'PATCH /v1/keys/anonymous', { body: { grants: [] } })
     await event({ principal: 'cluster-secret', event: 'frame:auth', outcome: 'done' })
   })

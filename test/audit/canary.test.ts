@@ -147,7 +147,11 @@ test('one broker with every kind of credential', async (t) => {
       assert.equal((await send('GET /v1/topics/last', from('192.0.2.3'))).status, 200)
       await send('DELETE /v1/topics/last', asAdmin)
       const { stderr } = await broker.stop()
-      assert.equal(matching(loggedEvents(stderr), { event: 'alterKey', address: '192.0.2.1' }).length, 1)
+      assert.equal(
+        matching(loggedEvents(stderr), { event: 'alterKey', address: '192.0.2.1', proxy: '127.0.0.1' })
+          .length,
+        1,
+      )
       assert.doesNotMatch(stderr, /The broker is ready/)
 
       broker = await start()

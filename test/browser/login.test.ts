@@ -65,8 +65,16 @@ test('a cluster with keys', WITH_BROWSER, async (t) => {
   await t.test('revoking the key leads back to the login, and so does logging out', async () => {
     await cluster.as(cluster.admin.key, `DELETE /v1/keys/${reader.id}`)
     await logIn(cluster.admin.key)
+    await page.getByRole('button', { name: 'ops' }).waitFor()
+    const [otherTab] = await Promise.all([
+      page.waitForEvent('popup'),
+      page.evaluate('void open(location.href)'),
+    ])
+    await otherTab.getByRole('button', { name: 'ops' }).waitFor()
+    const reloaded = otherTab.waitForEvent('load')
     await page.getByRole('button', { name: 'ops' }).click()
     await page.getByRole('button', { name: 'Log out' }).click()
-    await page.getByRole('heading', { name: 'Log in' }).waitFor()
+    await reloaded
+    for (const tab of [page, otherTab]) await tab.getByRole('heading', { name: 'Log in' }).waitFor()
   })
 })

@@ -117,6 +117,7 @@ test('the broker’s own origin is allowed, and local origins with loopback', as
     .expect(403)
   // Browsers omit Origin on same-origin reads.
   await api.get('/livez').set('Host', host).expect(403)
+  await api.get('/livez').set('Host', 'evil.local').expect(403)
   await api.get('/livez').set('Host', `localhost:${port}`).expect(200)
   const dev = await openGateway(t, { allowedOrigins: ['loopback'] })
   for (const origin of ['http://localhost:5173', 'http://127.0.0.1:3000', 'http://[::1]:81'])
@@ -125,6 +126,25 @@ test('the broker’s own origin is allowed, and local origins with loopback', as
     .get('/livez')
     .set('Origin', 'http://localhost.evil.example')
     .expect(problem('origin-not-allowed'))
+})
+
+test('no page can embed a record, or run it as a script or a style', async (t) => {
+  const { api, ports } = await openGateway(t)
+  ports.topics.add('t', 1)
+  await api.post('/v1/topics/t/records').type('text/javascript').send('alert(1)').expect(201)
+  const record = '/v1/topics/t/partitions/0/records/0'
+  for (const path of [record, '/v1/topics/t/records']) {
+    await api
+      .get(path)
+      .expect('Cross-Origin-Resource-Policy', 'same-origin')
+      .expect('X-Frame-Options', 'DENY')
+    for (const destination of ['script', 'style', 'worker', 'serviceworker', 'iframe', 'object'])
+      await api.get(path).set('Sec-Fetch-Dest', destination).expect(problem('origin-not-allowed'))
+  }
+  const browser = { 'Accept-Language': 'en' }
+  await api.get(record).expect('Content-Type', 'text/javascript')
+  await api.get(record).set(browser).set('Sec-Fetch-Dest', 'empty').expect('Content-Type', 'text/javascript')
+  await api.get(record).set(browser).expect('Content-Type', 'text/plain; charset=utf-8')
 })
 
 test('a preflight returns the allowed methods and headers', async (t) => {

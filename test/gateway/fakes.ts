@@ -154,6 +154,7 @@ export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestCo
     params: [],
     host: 'localhost:8080',
     address: '127.0.0.1',
+    peer: '127.0.0.1',
     addresses: new ClientAddresses([]),
   }
 }

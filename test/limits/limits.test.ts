@@ -133,6 +133,40 @@ test('limits in a cluster of three brokers', async (t) => {
     for (const stream of [...streams, queue]) await receives(stream, 'third')
   })
 
+  await t.test('requests: one that lacks a grant counts too', async () => {
+    const { key } = await scene({ requestsPerSecond: 1 })
+    const burst = await Promise.all(Array.from({ length: 30 }, () => as(key, 'GET /v1/keys')))
+    assert.deepEqual(new Set(burst.map(({ status }) => status)), new Set([403, 429]))
+  })
+
+  await t.test('frames: a worker finishes its records for free, and pays for everything else', async () => {
+    const { name, topic, key, alter } = await scene({ requestsPerSecond: 1 })
+    const records = Array.from({ length: 301 }, () => ({ text: 'job', partition: 0 }))
+    await as(admin, `POST ${topic}/batches`, { body: { records } })
+    await within(20_000, async () =>
+      assert.ok(
+        (await as(admin, `PUT ${topic}/groups/g`, { body: { mode: 'queue', config: { leaseMs: 600_000 } } }))
+          .status < 300,
+      ),
+    )
+    const session = await openSession(t, url, { credential: key })
+    session.send(subscribeFrame('s', name, { group: { name: 'g' } }))
+    await within(20_000, () => assert.equal(session.offsets('s').length, 301))
+    // At a tenth of a request each, these would take a minute.
+    for (let offset = 0; offset < 300; offset++) {
+      session.send({ type: 'ack', id: `done${offset}`, sid: 's', done: [`0@${offset}`] })
+      session.send({ type: 'credit', sid: 's', records: 1, bytes: 3 })
+    }
+    await session.next('acked', ({ id }) => id === 'done299')
+    const { delivery } = session.of('records').at(-1)!
+    for (let count = 0; count < 1_000; count++)
+      session.send({ type: 'ack', id: `more${count}`, sid: 's', delivery, extend: true })
+    await paused('requestsPerSecond')
+    assert.ok(session.of('acked').length < 300 + 500)
+    await alter({ requestsPerSecond: null })
+    await session.next('acked', ({ id }) => id === 'more999')
+  })
+
   await t.test('streams: counts all kinds, and a renewed session once', async () => {
     const { topic, key, produce, remaining } = await scene({ streams: 3 })
     await produce('first')

@@ -95,6 +95,8 @@ async function run(
   output: Output,
 ): Promise<void> {
   setFlagsFromString(COLLECT_LATER)
+  // LevelDB has no setting for the mode of its files.
+  process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
   const { startBroker } = await import('../../index.ts')
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.

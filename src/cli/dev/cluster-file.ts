@@ -51,7 +51,7 @@ export function readClusterFile(folder: string): DevClusterFile | undefined {
 
 /** Writes the file atomically, readable only by its owner. */
 export function writeClusterFile(folder: string, content: DevClusterFile): void {
-  mkdirSync(folder, { recursive: true })
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
   const path = clusterFilePath(folder)
   const draft = `${path}.new`
   writeFileSync(draft, `${JSON.stringify(content, undefined, 2)}\n`, { mode: 0o600 })

@@ -40,7 +40,7 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
 /** Returns the path with symbolic links resolved. */
 function makeFolder(folder: string): string {
   try {
-    mkdirSync(folder, { recursive: true })
+    mkdirSync(folder, { recursive: true, mode: 0o700 })
     accessSync(folder, constants.W_OK | constants.X_OK)
     return realpathSync(folder)
   } catch (error) {

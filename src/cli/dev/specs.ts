@@ -29,7 +29,7 @@ export function brokerSpecs(
   const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
   return cluster.brokers.map(({ id, publicPort, internalPort }) => {
     const dataFolder = join(folder, `broker-${id}`)
-    mkdirSync(dataFolder, { recursive: true })
+    mkdirSync(dataFolder, { recursive: true, mode: 0o700 })
     const settings = {
       '--broker-id': String(id),
       '--data-folder': dataFolder,

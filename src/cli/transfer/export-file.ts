@@ -22,6 +22,8 @@ export interface ExportProgress {
 
 /** After a crash, about this many bytes at most are exported again. */
 const CHECKPOINT_BYTES = 16 * 1024 * 1024
+/** Records may be confidential, so only their owner can read the files. */
+const PRIVATE = 0o600
 
 function progressFile(file: string): string {
   return `${file}.progress`
@@ -64,7 +66,7 @@ export class ExportFile {
       })
     try {
       await writeProgress(path, progress)
-      return new ExportFile(path, progress, await open(path, 'wx'))
+      return new ExportFile(path, progress, await open(path, 'wx', PRIVATE))
     } catch (error) {
       throw unwritable(path, error)
     }
@@ -72,7 +74,7 @@ export class ExportFile {
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
     // The export may have been interrupted before it created the file.
-    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+').catch((error: unknown) => {
+    const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+', PRIVATE).catch((error: unknown) => {
       throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
     })
     const { size } = await handle.stat()
@@ -123,7 +125,7 @@ export class ExportFile {
 /** Replaces the progress file atomically. */
 async function writeProgress(path: string, progress: ExportProgress): Promise<void> {
   const draft = `${progressFile(path)}.new`
-  await writeFile(draft, JSON.stringify(progress), { flush: true })
+  await writeFile(draft, JSON.stringify(progress), { flush: true, mode: PRIVATE })
   await rename(draft, progressFile(path))
 }
 

@@ -123,6 +123,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const range = parseRange(from, to)
       const topic = await findTopic(c.env, c.req.valid('param').topic)
       if (partition !== undefined) namedPartition(topic, partition)
+      else c.env.meter.payPartitions(topic.partitions.length)
       const query = { ...range, partition, bucketsMax: buckets }
       const { fromMs, toMs, bucketMs, ...lists } = await c.env.ports.statistics.histogram(topic, query)
       const [counts, missingPartitions] = [[...lists.counts], [...lists.missingPartitions]]

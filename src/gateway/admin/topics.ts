@@ -84,6 +84,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const options = { linearizable: c.req.valid('query').linearizable === 'true' }
       const topic = await findTopic(c.env, c.req.valid('param').topic, options)
+      c.env.meter.payPartitions(topic.partitions.length)
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
     },

@@ -1,4 +1,4 @@
-import { auditSuccess, isChange } from '../server/request-audit.ts'
+import { auditSuccess, checkRecordable, isChange } from '../server/request-audit.ts'
 import type { Endpoint } from './endpoint.ts'
 
 /** Makes an endpoint that changes something record its success. The dispatcher records all errors. */
@@ -8,6 +8,8 @@ export function withAudit(endpoint: Endpoint): Endpoint {
   const handle = endpoint.handle as Extract<Endpoint, { body?: undefined }>['handle']
   const audited: typeof handle = async (request, response, context, input) => {
     for (const [name, value] of input.query) context.changes?.set(name, value)
+    // Only PUT introduces a name. Whatever has such a name from an earlier version can still be deleted.
+    if (route.method === 'put') checkRecordable(context.params)
     await handle(request, response, context, input)
     auditSuccess(context, route.operationId)
   }

@@ -6,6 +6,7 @@ import type { Handler, MiddlewareHandler } from 'hono'
 import { SynodError } from '../../errors.ts'
 import { RequestCaller } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
+import { checkRecordable } from '../server/request-audit.ts'
 import type { Endpoint, Route } from './endpoint.ts'
 import { parameterError, validateBody } from './validation.ts'
 
@@ -67,6 +68,7 @@ function createApp(route: Route, handle: Handler<Env>): OpenAPIHono<Env> {
   const validated: Handler<Env> = (c, next) => {
     if (c.env.body !== undefined && schema instanceof z.ZodObject) {
       const fields = validateBody(schema, c.env.body, body?.required === true)
+      if (c.env.changes !== undefined) checkRecordable(fields)
       c.req.addValidatedData('json', fields)
       for (const [name, value] of Object.entries(fields)) c.env.changes?.set(name, value)
     }

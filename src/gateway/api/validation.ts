@@ -2,13 +2,13 @@ import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../errors.ts'
 import { unknownNameHint, unknownWordHint } from '../../types/did-you-mean.ts'
+import { beforeValidation } from '../records/before-validation.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
-import { withoutUnsetFields } from '../records/unset-fields.ts'
 
 /** Errors in the structure of a body are reported before errors in its values. */
 const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
 
-/** A list in a body can have thousands of invalid items. */
+/** Nested lists can have hundreds of faults. */
 const ERRORS_MAX = 100
 
 interface FieldError {
@@ -28,7 +28,7 @@ export function validateBody<Schema extends z.ZodObject>(
   isRequired: boolean,
 ): z.output<Schema> {
   const given = body.byteLength === 0 && !isRequired ? {} : parseJson(withoutBom(body))
-  const result = schema.safeParse(withoutUnsetFields(schema, given), { reportInput: true })
+  const result = schema.safeParse(beforeValidation(schema, given), { reportInput: true })
   if (result.success) return result.data
   const { issues } = result.error
   const errors = issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))

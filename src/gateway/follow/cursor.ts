@@ -94,11 +94,11 @@ function decode(bytes: Buffer): Cursor | undefined {
   const count = content.readUInt16BE(idEnd)
   const firstPartition = content.readUInt16BE(idEnd + 2)
   const bitmapEnd = idEnd + 5 + (content[idEnd + 4] ?? 0)
-  if (bitmapEnd + 8 > end) return undefined
+  if (bitmapEnd + 8 > end || count > PARTITIONS_MAX) return undefined
   const partitions = isWholeTopic ? firstOf(count) : partitionsOf(content.subarray(idEnd + 5, bitmapEnd))
   const least = content.readUIntBE(bitmapEnd + 1, 6) + (content[bitmapEnd] ?? 0) * 2 ** 48
   const width = content[bitmapEnd + 7] ?? 0
-  const isFitting = partitions.length === count && count >= 1 && count <= PARTITIONS_MAX && width <= 7
+  const isFitting = partitions.length === count && count >= 1 && width <= 7
   if (!isFitting || bitmapEnd + 8 + width * count !== end) return undefined
   const positions = new Map<number, number>()
   for (const [index, partition] of partitions.entries()) {

@@ -4,19 +4,14 @@ import type { GroupRef } from '../../types/consumer-groups.ts'
 import { groupDifferences, type GroupMode } from '../../types/group-settings.ts'
 import type { GroupInfo, GroupPosition } from '../../types/group-status.ts'
 import type { Topic } from '../../types/topic.ts'
-import type { GatewayOptions } from '../options.ts'
-import type { Freshness, Log, Ports } from '../ports.ts'
+import type { Freshness } from '../ports.ts'
 import { checkGroupName } from '../records/group-fields.ts'
-import { hintUrl } from '../server/context.ts'
+import { hintUrl, type LookupContext, type RequestContext } from '../server/context.ts'
+import { auditFirstUse, type AuditContext } from '../server/request-audit.ts'
 import { resolvePlan } from './resolve-plan.ts'
 import { parseFrom } from './start-position.ts'
 
-interface LookupContext {
-  readonly ports: Pick<Ports, 'log' | 'groups' | 'cluster'>
-  readonly options: Pick<GatewayOptions, 'autoCreateGroups'>
-  /** The Host header, for commands in hints. */
-  readonly host: string
-}
+export type FirstUseContext = LookupContext & AuditContext & Pick<RequestContext, 'options'>
 
 interface FirstUse {
   readonly mode: GroupMode | undefined
@@ -26,7 +21,7 @@ interface FirstUse {
 
 /** Errors: 'invalid-parameter', 'group-config-differs' if the group has another mode, and those of `createOnFirstUse`. */
 export async function findOrCreateGroup(
-  context: LookupContext,
+  context: FirstUseContext,
   ref: GroupRef,
   use: FirstUse,
 ): Promise<GroupInfo> {
@@ -40,10 +35,11 @@ export async function findOrCreateGroup(
 
 /** Errors: 'group-not-found' if `autoCreateGroups` is off, and those of `resolvePositions` and `ConsumerGroups.create`. */
 export async function createOnFirstUse(
-  { ports, options, host }: LookupContext,
+  context: FirstUseContext,
   ref: GroupRef,
   { mode, from }: FirstUse,
 ): Promise<GroupInfo> {
+  const { ports, options, host } = context
   const { topic, name } = ref
   if (!options.autoCreateGroups) {
     const body = mode === undefined ? '' : ` -d '{"mode":"${mode}"}'`
@@ -55,18 +51,21 @@ export async function createOnFirstUse(
       },
     )
   }
-  const starts = await resolvePositions(ports.log, topic, from)
-  return (await ports.groups.create(ref, { mode, config: {}, starts })).group
+  const starts = await resolvePositions(context, topic, from)
+  const create = () => ports.groups.create(ref, { mode, config: {}, starts })
+  const path = `/v1/topics/${topic.name}/groups/${name}`
+  return (await auditFirstUse(context, { event: 'createGroup', path, fields: { mode, from } }, create)).group
 }
 
 /** Converts `from` to offsets. Errors: those of `parseFrom` and `resolvePlan`. */
 export async function resolvePositions(
-  log: Log,
+  { ports: { log }, meter }: LookupContext,
   topic: Topic,
   from: string | undefined,
   partitions: readonly number[] = topic.partitions.map(({ partition }) => partition),
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
+  meter.payPartitions(plan.size)
   // The group keeps the result, so `latest` must not come from a replica that lags.
   const freshnessOf = (partition: number): Freshness | undefined =>
     plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'leader' }

@@ -35,6 +35,7 @@ export async function findTarget(context: LookupContext, request: TargetRequest)
       : [findPartition(topic, request.partition)]
   const partitions = named ?? topic.partitions.map(({ partition }) => partition)
   const plan = parseFrom(request.from, { topic, partitions, fallback: request.fallback })
+  context.meter.payPartitions(plan.size)
   const firstPartition = cursorOf(request)?.firstPartition ?? 0
   return {
     topic,

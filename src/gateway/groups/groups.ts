@@ -106,11 +106,13 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      const { groups, log } = c.env.ports
+      const { groups } = c.env.ports
       const { mode, from, config } = c.req.valid('json')
       const ref = await groupRef(c.env)
       // An existing group ignores `from`, whose records may have been trimmed by now.
-      const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
+      const existing = await groups.find(ref)
+      if (existing !== undefined) c.env.changes?.delete('from')
+      const starts = existing?.positions ?? (await resolvePositions(c.env, ref.topic, from))
       const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', groupEtag(ref, group))
@@ -136,6 +138,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const ref = await groupRef(c.env)
+      c.env.meter.payPartitions(ref.topic.partitions.length)
       const status = await c.env.ports.groups.describe(ref)
       c.header('ETag', groupEtag(ref, status))
       return c.json(groupStatusJson(status), 200)

@@ -6,7 +6,7 @@ import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { bounded, count, partitionNumber } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
-import type { Log } from '../ports.ts'
+import type { LookupContext } from '../server/context.ts'
 import { namedPartition } from '../records/topic-lookup.ts'
 import {
   etagHeaders,
@@ -77,10 +77,10 @@ export const SEEK_ENDPOINT = honoEndpoint({
     },
   },
   handle: async (c) => {
-    const { groups, log } = c.env.ports
+    const { groups } = c.env.ports
     const body = c.req.valid('json')
     const { ref, group, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-    const seek = await targetsOf(log, ref.topic, body)
+    const seek = await targetsOf(c.env, ref.topic, body)
     const altered =
       body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
     const positions = seek.map(({ partition, nextOffset: after }) => {
@@ -94,12 +94,12 @@ export const SEEK_ENDPOINT = honoEndpoint({
 })
 
 async function targetsOf(
-  log: Log,
+  context: LookupContext,
   topic: Topic,
   { to, partitions }: z.infer<typeof seekSchema>,
 ): Promise<GroupPosition[]> {
   const chosen = partitions?.map((partition) => namedPartition(topic, partition))
-  const positions = await resolvePositions(log, topic, to, chosen)
+  const positions = await resolvePositions(context, topic, to, chosen)
   if (!to.includes('@')) return positions
   // A read starts the other partitions at their earliest record. Here that would repeat all their work.
   const named = new Set(to.split(',').map((position) => Number.parseInt(position, 10)))

@@ -51,8 +51,8 @@ async function follow(
   context: RequestContext,
   { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
-  const { ports, principal, host } = context
-  const parts = { ports, principal, host, timers, freshnessOf: freshnessOf(request, query) }
+  const { ports, principal, host, meter } = context
+  const parts = { ports, principal, host, meter, timers, freshnessOf: freshnessOf(request, query) }
   const requested = { topicName: context.params[0] ?? '', partition: query.get('partition') }
   const find = (from: string | undefined) =>
     findEventsStart(parts, { ...requested, from, fallback: 'latest' })

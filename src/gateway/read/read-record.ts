@@ -9,6 +9,7 @@ import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified } from '../server/caching.ts'
 import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
+import { mayRunAsCode } from '../server/cors.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendResponse } from '../server/response.ts'
 import { recordsFrom } from './read-page.ts'
@@ -38,6 +39,7 @@ export async function readRecord(
   const status = record.form === 'tombstone' ? 204 : 200
   if (response.destroyed) return
   const headers = valueHeaders(partition, record)
+  if (mayRunAsCode(request, record.contentType)) headers['Content-Type'] = 'text/plain; charset=utf-8'
   const { slot, ballot } = result.batches[0] ?? {}
   if (slot !== undefined) Object.assign(headers, { 'Record-Slot': String(slot), 'Record-Ballot': ballot })
   if (status === 200) {

@@ -2,15 +2,16 @@ import { SynodError } from '../../errors.ts'
 import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
 import { isFieldGiven, type RecordDraft, type RecordHeader } from '../../types/record.ts'
 import type { PlacedDraft } from './append.ts'
+import { parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
+import { OPEN_BRACKET, skipBlank } from './json-syntax.ts'
 import {
-  BATCH_DEPTH,
-  elementSlices,
-  memberSlices,
-  parseJson,
-  RECORD_DEPTH,
-  withoutBom,
-} from './json-slices.ts'
-import { checkHeaders, checkUnicode, parseBase64, parseKey, type MakeError } from './record-draft.ts'
+  checkHeaders,
+  checkUnicode,
+  parseBase64,
+  parseKey,
+  RECORD_HEADERS_MAX,
+  type MakeError,
+} from './record-draft.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const BATCH_RECORDS_MAX = 1_000
@@ -29,25 +30,55 @@ const VALUE_FIELDS = ['value', 'text', 'base64'] as const
 const HEADER_FIELDS = ['headers', 'headersBase64'] as const
 const PARTITION_MAX = 99_999
 
+const BATCH: Envelope = {
+  kind: 'body',
+  sliced: 'value',
+  depth: 3,
+  // A full batch with all fields and headers, and some room for those of the binary subprotocol.
+  itemsMax: BATCH_RECORDS_MAX * (RECORD_FIELDS.length + RECORD_HEADERS_MAX + 7),
+  tooLarge: () =>
+    new SynodError('batch-too-large', 'The batch has too many records, fields or headers.', {
+      hint: `Send at most ${BATCH_RECORDS_MAX} records in one request, with your own fields inside {"value":…}.`,
+    }),
+}
+const RECORD_LIST: Envelope = { ...BATCH, depth: 2 }
+const LINE: Envelope = {
+  kind: 'line',
+  sliced: 'value',
+  depth: 1,
+  itemsMax: 1_000,
+  tooLarge: (source) =>
+    source[skipBlank(source, 0)] === OPEN_BRACKET
+      ? lineIsArray()
+      : invalid('', 'The line has too many fields or headers.', 'Put your own fields inside {"value":…}.'),
+}
+
 /**
  * Parses the body of a batch. A JSON `value` is sliced from the source and stored byte for byte, which preserves
  * numbers beyond 2^53, member order and whitespace.
  * Errors: 'malformed-json', 'unknown-field', 'invalid-field', each with a pointer; 'batch-too-large'.
  */
 export function parseBatch(bytes: Buffer): PlacedDraft[] {
-  const source = withoutBom(bytes)
-  const body = parseJson(source, BATCH_DEPTH)
+  const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
   if (!isObject(body)) throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
   checkFields(body, ['records'], '')
-  const records = checkedList(body['records'])
-  const hasJsonValues = records.some((record) => isObject(record) && Object.hasOwn(record, 'value'))
-  const slices = hasJsonValues ? elementSlices(memberSlices(source).get('records') ?? source) : []
-  return records.map((record: unknown, index) => placedDraft(record, `/records/${index}`, slices[index]))
+  return placedDrafts(checkedList(body['records']), sourceOf)
 }
 
-/** Validates records whose values are sent separately, and returns them as tombstones. Errors: as `parseBatch`. */
-export function parseRecordHeads(records: unknown): PlacedDraft[] {
-  return checkedList(records).map((record, index) => placedDraft(record, `/records/${index}`, undefined))
+/** Parses the `records` of a produce frame, which are the source of an array if they are valid. Errors: as `parseBatch`. */
+export function parseRecordList(
+  records: unknown,
+): { readonly list: readonly unknown[] } & Pick<Sliced, 'sourceOf'> {
+  const { envelope, sourceOf } = parseEnvelope(
+    Buffer.isBuffer(records) ? records : Buffer.from('null'),
+    RECORD_LIST,
+  )
+  return { list: checkedList(envelope), sourceOf }
+}
+
+/** Validates records. One without a value becomes a tombstone. Errors: as `parseBatch`. */
+export function placedDrafts(records: readonly unknown[], sourceOf: Sliced['sourceOf']): PlacedDraft[] {
+  return records.map((record, index) => placedDraft(record, `/records/${index}`, sourceOf))
 }
 
 function checkedList(records: unknown): readonly unknown[] {
@@ -67,13 +98,16 @@ function checkedList(records: unknown): readonly unknown[] {
 
 /** Parses one line of an ingest. Errors: as `parseBatch`. */
 export function parseRecord(source: Buffer): PlacedDraft {
-  const record = parseJson(source, RECORD_DEPTH, 'line')
-  if (Array.isArray(record))
-    throw invalid('', 'The line is an array, not a record.', "Send one record per line: jq -c '.[]' file.")
-  return placedDraft(record, '', source)
+  const { envelope: record, sourceOf } = parseEnvelope(source, LINE)
+  if (Array.isArray(record)) throw lineIsArray()
+  return placedDraft(record, '', sourceOf)
 }
 
-function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined): PlacedDraft {
+function lineIsArray(): SynodError {
+  return invalid('', 'The line is an array, not a record.', "Send one record per line: jq -c '.[]' file.")
+}
+
+function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceOf']): PlacedDraft {
   if (!isObject(record)) throw invalid(pointer, 'A record is not an object.', 'Write it as {"text":"hello"}.')
   checkFields(record, RECORD_FIELDS, pointer)
   const keyBase64 = optionalText(record, 'keyBase64', pointer)
@@ -90,7 +124,7 @@ function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined
       headers,
       contentType: undefined,
       timestampMs: timestampOf(record, pointer),
-      ...valueOf(record, pointer, slice),
+      ...valueOf(record, pointer, sourceOf),
     },
     partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
   }
@@ -99,7 +133,7 @@ function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined
 function valueOf(
   record: JsonObject,
   pointer: string,
-  slice: Buffer | undefined,
+  sourceOf: Sliced['sourceOf'],
 ): Pick<RecordDraft, 'form' | 'value'> {
   const given = VALUE_FIELDS.filter((field) => isFieldGiven(record, field))
   const [field] = given
@@ -110,12 +144,7 @@ function valueOf(
       'Give one of value, text and base64.',
     )
   if (field === undefined) return { form: 'tombstone', value: Buffer.alloc(0) }
-  if (field === 'value') {
-    const value = slice === undefined ? undefined : memberSlices(slice).get('value')
-    if (value === undefined)
-      throw new SynodError('internal', 'The value of a record was not found in its source.')
-    return { form: 'json', value }
-  }
+  if (field === 'value') return { form: 'json', value: sourceOf(record['value']) }
   const text = optionalText(record, field, pointer) ?? ''
   if (field === 'text') {
     checkUnicode(text, invalidAt(pointer, field))
@@ -159,11 +188,13 @@ function addHeaders(
   const hint = 'Write headers as {"trace":"abc"}, and headersBase64 as {"id":"AP8="}.'
   if (!isObject(given)) throw makeError(`\`${field}\` is not an object.`, hint)
   const earlierNames = headers.map(([name]) => name)
-  for (const [name, text] of Object.entries(given)) {
+  for (const name of Object.keys(given)) {
+    if (headers.length > RECORD_HEADERS_MAX) break
+    const text = given[name]
     if (text === null) continue
     if (typeof text !== 'string') throw makeError(`The header '${name.slice(0, 128)}' is not a string.`, hint)
     if (earlierNames.includes(name))
-      throw makeError(`'${name}' is in both headers and headersBase64.`, 'Give one of the two.')
+      throw makeError(`'${name.slice(0, 128)}' is in both headers and headersBase64.`, 'Give one of the two.')
     headers.push([name, field === 'headers' ? text : parseBase64(text, makeError)])
   }
   checkHeaders(headers, makeError)

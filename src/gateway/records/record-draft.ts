@@ -5,7 +5,7 @@ import { asBuffer } from '../../codec/bytes.ts'
 import { requireLevel, SynodError } from '../../errors.ts'
 import type { RecordDraft, RecordHeader, TextOrBytes } from '../../types/record.ts'
 import type { Query } from '../server/request.ts'
-import { isJsonContainer, parseJson, withoutBom } from './json-slices.ts'
+import { checkJson, isJsonContainer, withoutBom } from './json-slices.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const KEY_BYTES_MAX = 4_096
@@ -44,7 +44,7 @@ export function valueOfBody(
 ): Pick<RecordDraft, 'form' | 'value'> {
   const json = withoutBom(body)
   if (isJsonType(contentType)) {
-    parseJson(json, 0, 'value')
+    checkJson(json, 'value')
     return { form: 'json', value: json }
   }
   if (contentType === undefined && isJsonContainer(json)) return { form: 'json', value: json }
@@ -93,7 +93,8 @@ function recordHeaders(rawHeaders: readonly string[]): readonly RecordHeader[] {
 
 /** Parses `name=base64, name=base64`. Unlike Record-Header-*, this form passes through proxies unchanged. */
 function parseHeaderList(list: string): RecordHeader[] {
-  return (list.match(/[^,\s]+/g) ?? []).map((item) => {
+  // One more than allowed is enough for the error.
+  return (list.match(/[^,\s]+/g) ?? []).slice(0, RECORD_HEADERS_MAX + 1).map((item) => {
     const at = item.indexOf('=')
     if (at === -1)
       throw invalid(
@@ -165,10 +166,7 @@ export function checkKey(key: TextOrBytes, makeError: MakeError): void {
 
 export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeError): void {
   if (pairs.length > RECORD_HEADERS_MAX)
-    throw makeError(
-      `The record has ${pairs.length} headers.`,
-      `A record has at most ${RECORD_HEADERS_MAX} headers.`,
-    )
+    throw makeError('The record has too many headers.', `A record has at most ${RECORD_HEADERS_MAX} headers.`)
   let byteCount = 0
   for (const [name, value] of pairs) {
     if (!HEADER_NAME.test(name))

@@ -57,6 +57,7 @@ export async function storeBatch(
   { topic, appendOptions, placed }: BatchRequest,
 ): Promise<{ readonly receipts: readonly AppendReceipt[]; readonly results: readonly string[] }> {
   const parts = partsOf(placed, topic, appendOptions, sticky)
+  context.meter.payPartitions(parts.length)
   const outcomes = await Promise.all(parts.map((part) => outcomeOf(context, topic, appendOptions, part)))
   const failures = outcomes.filter((outcome): outcome is Failure => !outcome.isStored)
   if (failures.length > 0) throw failureOf(topic, outcomes, failures, placed.length)

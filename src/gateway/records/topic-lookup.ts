@@ -6,7 +6,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { TextOrBytes } from '../../types/record.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
 import { hintUrl, type LookupContext, type RequestContext } from '../server/context.ts'
-import { auditError, auditSuccess } from '../server/request-audit.ts'
+import { auditFirstUse } from '../server/request-audit.ts'
 
 /** Errors: 'invalid-parameter'. */
 export function checkTopicName(name: string): void {
@@ -71,19 +71,9 @@ export class TopicCreator {
     if (this.#creating.size >= CREATING_MAX)
       return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
-    const audited = { ...context, path: `/v1/topics/${name}`, changes: new Map([['autoCreated', true]]) }
-    const created = context.ports.topics
-      .create(name, spec, authorOf(context.principal))
-      .then(
-        ({ topic, created: isNew }) => {
-          if (isNew) auditSuccess(audited, 'createTopic')
-          return topic
-        },
-        (error: unknown) => {
-          auditError(audited, 'createTopic', error)
-          throw error
-        },
-      )
+    const create = () => context.ports.topics.create(name, spec, authorOf(context.principal))
+    const created = auditFirstUse(context, { event: 'createTopic', path: `/v1/topics/${name}` }, create)
+      .then(({ topic }) => topic)
       .finally(() => {
         invariant(this.#creating.delete(name), 'A pending creation is registered under its name.')
       })

@@ -17,7 +17,7 @@ export interface ImmutableRange {
   readonly nextOffset: number
   /** The URL has a cursor, which contains the topic id. A topic name alone can be reused by a new topic. */
   readonly namesTopicId: boolean
-  /** Only its own cache may keep the records, unless it is anonymous. */
+  /** Records that need credentials are not stored, because a browser would keep them on its disk after a logout. */
   readonly principal: Principal
 }
 
@@ -27,7 +27,7 @@ export function cacheHeaders(records: ImmutableRange): OutgoingHttpHeaders {
   const freshness = records.namesTopicId ? `max-age=${YEAR_S}, immutable` : 'no-cache'
   return {
     ETag: `"${FORMAT_VERSION}-${clusterId}-${topicId}-${partition}-${fromOffset}-${nextOffset}"`,
-    'Cache-Control': records.principal.id === ANONYMOUS ? freshness : `private, ${freshness}`,
+    'Cache-Control': records.principal.id === ANONYMOUS ? freshness : 'no-store',
     // Cross-origin responses have additional headers.
     Vary: 'Origin',
   }

@@ -39,6 +39,11 @@ export class ClientAddresses {
     return address
   }
 
+  /** Empty if the client reset the connection before the broker had looked. */
+  peerOf({ socket }: IncomingMessage): string {
+    return plainAddress(socket.remoteAddress ?? '')
+  }
+
   #isTrusted(address: string): boolean {
     let verdict = this.#verdicts.get(address)
     if (verdict !== undefined) return verdict

@@ -43,13 +43,15 @@ export interface RequestContext extends GatewayContext {
   readonly host: string
   /** The client's IP address. See `ClientAddresses`. */
   readonly address: string
+  /** The address of the socket. It differs from `address` behind a trusted proxy. */
+  readonly peer: string
   readonly meter: Meter
   /** Present if the request is a change. The audit log records what the handler adds. */
   readonly changes?: Map<string, unknown> | undefined
 }
 
 /** What it takes to look a topic up on behalf of a caller. */
-export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host'>
+export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host' | 'meter'>
 
 /** The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. */
 export function hintUrl({

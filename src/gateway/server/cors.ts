@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isIP } from 'node:net'
+import { hostname } from 'node:os'
 
 import { SynodError } from '../../errors.ts'
 import { isLocalhost, isLoopback } from '../../types/loopback.ts'
@@ -40,6 +41,8 @@ const HEADER_LIST = /^[\w!#$%&'*+.^`|~, -]{1,2048}$/
 const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?(.*)|$)/s
 /** These requests change nothing in the cluster. */
 const CREDENTIALS_PATH = /^\/v1\/(?:login|logout|tokens|tickets)$/
+/** The values of Sec-Fetch-Dest for which a page may load from the API. None of them runs or frames the response. */
+const PASSIVE_DESTINATIONS = ['empty', 'document', 'websocket', 'image', 'audio', 'video', 'track']
 /** A client can invent any number of origins, so only this many are logged per hour. */
 const WARNINGS_MAX = 100
 const HOUR_MS = 3_600_000
@@ -61,6 +64,7 @@ export class OriginGuard {
   /** Checks an HTTP request and sets the CORS headers of its response. Errors: 'origin-not-allowed'. */
   admit(request: IncomingMessage, response: ServerResponse): void {
     const { origin } = request.headers
+    rejectEmbedding(request)
     if (origin === undefined) return this.#checkHost(request)
     response.setHeader('Vary', 'Origin')
     this.checkOrigin(request)
@@ -102,15 +106,21 @@ export class OriginGuard {
   }
 
   /**
-   * Prevents DNS rebinding. Browsers omit Origin on same-origin reads, so a page whose host name now resolves to the
-   * loopback address could read everything. Host names on other interfaces are not checked.
+   * Prevents DNS rebinding. Browsers omit Origin on same-origin reads, so a page whose host name now resolves to this
+   * broker could read whatever needs no credentials.
    */
-  #checkHost({ method, headers, socket }: IncomingMessage): void {
+  #checkHost(request: IncomingMessage): void {
+    const { method, headers, socket } = request
     if ((method !== 'GET' && method !== 'HEAD') || headers.host === undefined) return
-    if (!isUnknownHost(headers.host, () => this.#rules()) || !isLoopback(socket.localAddress)) return
+    if (!mayBeRebound(request, () => this.#rules())) return
+    if (!isLoopback(socket.localAddress) && !this.#hasAnonymousGrants()) return
     const host = headers.host.slice(0, 200)
     const hint = 'Use the broker’s IP address, or add this name to publicUrl or allowedOrigins.'
     this.#reject({ host }, `This broker does not know the host name '${host}'.`, hint)
+  }
+
+  #hasAnonymousGrants(): boolean {
+    return this.#gateway.ports.access.resolve({ kind: 'anonymous', isRemote: false }).grants.length > 0
   }
 
   #rules(): OriginRules {
@@ -137,6 +147,36 @@ export class OriginGuard {
     }
     throw new SynodError('origin-not-allowed', detail, { hint })
   }
+}
+
+/**
+ * The console's policy trusts the scripts and styles of its own origin, and a producer chooses the type of a record.
+ * Errors: 'origin-not-allowed'.
+ */
+function rejectEmbedding({ headers, url = '' }: IncomingMessage): void {
+  const destination = headers['sec-fetch-dest']
+  if (destination === undefined || PASSIVE_DESTINATIONS.includes(destination) || !url.startsWith('/v1/'))
+    return
+  throw new SynodError('origin-not-allowed', `A page cannot load this as '${destination.slice(0, 20)}'.`, {
+    hint: 'Records never run as scripts or styles, and are not shown in frames. Read them with fetch().',
+  })
+}
+
+/** Over plain HTTP beyond localhost, a browser does not say what a request is for, so `rejectEmbedding` cannot know. */
+export function mayRunAsCode(request: IncomingMessage, contentType = ''): boolean {
+  return (
+    request.headers['sec-fetch-dest'] === undefined && /script|css/i.test(contentType) && isBrowser(request)
+  )
+}
+
+/**
+ * A page can change its Accept-Language, but cannot remove it, nor set `Sec-` headers. The `fetch` of Node sends
+ * Sec-Fetch-Mode without Sec-Fetch-Site, which no browser does.
+ */
+function isBrowser({ headers }: IncomingMessage): boolean {
+  if (headers['sec-fetch-site'] !== undefined) return true
+  if (headers['sec-fetch-mode'] !== undefined) return false
+  return headers['accept-language'] !== undefined || headers['user-agent']?.startsWith('Mozilla/') === true
 }
 
 /** Responds to OPTIONS, including CORS preflights. The caller has checked the origin. */
@@ -183,20 +223,34 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   return isLocalhost(name) || isIP(name) !== 0 || (url.hostname === hostOf(rules.publicUrl) && !isDowngraded)
 }
 
-/** Reserved top-level domains, which an attacker cannot register. */
-const PRIVATE_TLDS = new Set(['localhost', 'local', 'internal', 'test'])
+/** The machine resolves these itself. Any neighbour can claim other private names, such as those that end in `.local`. */
+const OWN_NAMES = ['localhost', 'host.docker.internal', 'host.containers.internal', hostname().toLowerCase()]
 
 /**
- * Whether an attacker could control the name in the Host header: it is not an IP address, a private name or a
+ * Whether the request may come from a page whose host name an attacker has pointed at this broker. Programs reach a
+ * broker under many names, such as those of a container or a service, so most names count only for browsers.
+ */
+export function mayBeRebound(request: IncomingMessage, rules: () => OriginRules): boolean {
+  const {
+    socket,
+    headers: { host = '' },
+  } = request
+  const isLocal = isLoopback(socket.localAddress)
+  // With TLS, the certificate does not have the attacker's name.
+  const isSuspect = (isLocal && host.includes('.')) || (!('encrypted' in socket) && isBrowser(request))
+  return isSuspect && isUnknownHost(host, rules)
+}
+
+/**
+ * Whether an attacker could control the name in the Host header: it is not an IP address, a name of this machine or a
  * configured name. `rules` is a function because computing them is the expensive part.
  */
 export function isUnknownHost(host: string, rules: () => OriginRules): boolean {
   const name = host.replace(/:\d*$/, '').toLowerCase()
-  const dot = name.lastIndexOf('.')
-  if (dot === -1 || PRIVATE_TLDS.has(name.slice(dot + 1))) return false
+  if (OWN_NAMES.includes(name) || name.endsWith('.localhost')) return false
   if (isIP(name.replace(/^\[|\]$/g, '')) !== 0) return false
-  const { allowed, publicUrl } = rules()
-  return ![publicUrl, ...allowed].some((url) => hostOf(url) === name)
+  const { allowed, publicUrl, memberUrls = [] } = rules()
+  return ![publicUrl, ...memberUrls, ...allowed].some((url) => hostOf(url) === name)
 }
 
 /** Parses an origin in canonical form. Undefined for `null`, other schemes, or a URL with a path. */

@@ -2,6 +2,7 @@ import { UNKNOWN_CALLER } from '../../access/principal.ts'
 import { Refusal } from '../../access/requirements.ts'
 import type { AuditEvent } from '../../audit/events.ts'
 import { SynodError, type ErrorCode } from '../../errors.ts'
+import { redact } from '../../types/redact.ts'
 import { PROBLEMS } from '../problem.ts'
 import type { AccessRule } from './caller.ts'
 import type { RequestContext } from './context.ts'
@@ -10,7 +11,7 @@ import { ClientGone } from './request.ts'
 /** The sender and the target of a request or a frame. */
 export type AuditContext = Pick<
   RequestContext,
-  'ports' | 'principal' | 'address' | 'requestId' | 'path' | 'changes'
+  'ports' | 'principal' | 'address' | 'peer' | 'requestId' | 'path' | 'changes'
 >
 
 /** Operations with these rules only move records, or create credentials that are not stored. */
@@ -26,6 +27,36 @@ export function isChange(route: { readonly method: string; readonly access: Acce
 
 export function auditSuccess(context: AuditContext, event: string): void {
   context.ports.audit.record({ ...eventOf(context, event, 'done'), changes: changesOf(context) })
+}
+
+/**
+ * The audit log hides text that looks like a credential, so a change must not contain any: it could hide what it does.
+ * Errors: 'invalid-parameter'.
+ */
+export function checkRecordable(value: unknown): void {
+  const text = JSON.stringify(value)
+  if (redact(text) === text) return
+  throw new SynodError('invalid-parameter', 'A name or a field looks like a key, a token or a JWT.', {
+    hint: 'Choose another one, because the audit log would hide it. If it is a real credential, consider revoking it.',
+  })
+}
+
+/** Records a topic or a group that is created by its first use, like one that is created explicitly. */
+export async function auditFirstUse<Result extends { readonly created: boolean }>(
+  context: AuditContext,
+  { event, path, fields }: { readonly event: string; readonly path: string; readonly fields?: object },
+  create: () => Promise<Result>,
+): Promise<Result> {
+  checkRecordable(path)
+  const audited = { ...context, path, changes: new Map(Object.entries({ ...fields, autoCreated: true })) }
+  try {
+    const result = await create()
+    if (result.created) auditSuccess(audited, event)
+    return result
+  } catch (error) {
+    auditError(audited, event, error)
+    throw error
+  }
 }
 
 /** Records that the caller was admitted, if it used the cluster secret. That should be rare, so even reads count. */
@@ -55,7 +86,13 @@ function changesOf({ changes = new Map() }: AuditContext): AuditEvent['changes']
 }
 
 function eventOf(context: AuditContext, event: string, outcome: AuditEvent['outcome']): AuditEvent {
-  const { principal, address, requestId, path } = context
+  const { principal, address, peer, requestId, path } = context
   const caller = principal === UNKNOWN_CALLER ? {} : { principal: principal.id, name: principal.name }
-  return { event, outcome, target: path, ...caller, address, requestId }
+  const proxy = peer === address ? undefined : peer
+  return { event, outcome, target: plainPath(path), ...caller, address, proxy, requestId }
+}
+
+/** Decodes the characters that names consist of, so that a search for `orders` also finds `%6frders`. */
+function plainPath(path: string): string {
+  return path.replaceAll(/%(?:2[de]|3\d|[46][1-9a-f]|[57][\da]|5f)/gi, decodeURIComponent)
 }

@@ -27,6 +27,9 @@ function commonHeaders({ requestId, ports }: RequestContext): Record<string, str
 
 export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
   for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value)
+  // CORS does not stop another site from embedding a response. Only a GET can be embedded, so produces omit these.
+  response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
+  response.setHeader('X-Frame-Options', 'DENY')
 }
 
 /** Sends a produce response with all headers in one call. Node takes twice as long with `setHeader`. */

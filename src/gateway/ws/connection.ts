@@ -6,6 +6,8 @@ import type { ByteBudget } from '../server/byte-budget.ts'
 import { STALL_MS_MAX } from '../options.ts'
 import { drained, DrainMonitor, SWEEP_GAP_MS_MAX } from '../server/drain-monitor.ts'
 import { CLOSE_CODE } from './close-code.ts'
+import { FramePace, type FrameCost } from './frame-pace.ts'
+import { FrameReader } from './frame-reader.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 
 /**
@@ -22,13 +24,16 @@ const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
 /** A normal close, a page that is closed, and a close frame without a code. */
 const LEAVING_CODES = [1000, 1001, 1005]
 
-type Message = readonly [data: Buffer, isBinary: boolean]
+/** Handles a client's message, and says what it is charged as. */
+type Take = (data: Buffer, isBinary: boolean) => FrameCost
 
 /**
  * One client's socket: liveness, backpressure and writes. Pre-encoded frames bypass `ws` and go directly to the socket,
  * so that clients can share their bytes. This class and `ws` both write complete frames, so frames never interleave.
  */
 export class WebSocketConnection {
+  readonly pace: FramePace
+  readonly #reader: FrameReader
   readonly #webSocket: WebSocket
   readonly #socket: Socket
   readonly #meter: Meter | undefined
@@ -47,9 +52,13 @@ export class WebSocketConnection {
   readonly #pauses: PauseDetector
   /** `bytesWritten` at the time when data last arrived from the client. */
   #heardAtBytes = 0
-  #take: ((data: Buffer, isBinary: boolean) => void) | undefined
-  /** Messages that were already read when `holdMessages` paused the socket. */
-  #held: Message[] | undefined
+  #take: Take | undefined
+  /** The latest message is still being handled. */
+  #isHandling = false
+  /** The client waits for its limit, or for its turn. */
+  #isPaced = false
+  /** The client has exceeded `limitInput`, and is never read again. */
+  #isCutOff = false
   #countInput: ((chunk: Buffer) => void) | undefined
 
   constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number, meter?: Meter) {
@@ -64,7 +73,24 @@ export class WebSocketConnection {
     this.#pauses = new PauseDetector(SWEEP_GAP_MS_MAX, startedAtMs)
     // `ws` handles protocol violations by closing the connection.
     webSocket.on('error', () => undefined)
+    this.pace = new FramePace(meter, () => this.isOpen)
+    this.#reader = new FrameReader(webSocket, socket, {
+      isHolding: () => this.isHolding || this.#isCutOff,
+      onFrame: () => {
+        this.pace.countFrame()
+        this.#keepPace()
+      },
+    })
+    this.onData(() => this.pace.beginRead())
+    webSocket.on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
     webSocket.on('ping', (data: Buffer) => this.#answerPing(data))
+    for (const name of ['ping', 'pong'])
+      webSocket.on(name, (data: Buffer) => this.pace.charge('small', data.length))
+  }
+
+  /** The broker does not read from the client, so its silence means nothing. */
+  get isHolding(): boolean {
+    return this.#isHandling || this.#isPaced
   }
 
   get isOpen(): boolean {
@@ -115,6 +141,7 @@ export class WebSocketConnection {
   writeHeartbeat(frame: Buffer): void {
     if (!this.isOpen || this.#drain.waitingBytes > CONTROL_BACKLOG_BYTES_MAX) return
     this.#keepaliveBytes += frame.length
+    this.pace.expect(1)
     this.write([frame])
   }
 
@@ -129,19 +156,17 @@ export class WebSocketConnection {
   }
 
   /** Delivers the client's messages. Reading pauses while too many responses are buffered. */
-  onMessage(take: (data: Buffer, isBinary: boolean) => void): void {
+  onMessage(take: Take): void {
     this.#take = take
-    this.#webSocket.on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
   }
 
   /** Delivers no message until `until` resolves. */
   holdMessages(until: Promise<void>): void {
-    const held: Message[] = (this.#held = [])
+    this.#isHandling = true
     this.#webSocket.pause()
     void until.then(() => {
-      this.#held = undefined
-      this.#webSocket.resume()
-      for (const [data, isBinary] of held) this.#deliver(data, isBinary)
+      this.#isHandling = false
+      this.#resume()
     })
   }
 
@@ -151,7 +176,8 @@ export class WebSocketConnection {
     // This listener runs after that of `ws`, so the messages in the chunk may have lifted the limit.
     this.#countInput = (chunk) => {
       byteCount += chunk.length
-      if (byteCount <= bytesMax || this.#countInput === undefined || this.#held !== undefined) return
+      if (byteCount <= bytesMax || this.#countInput === undefined || this.#isHandling) return
+      this.#isCutOff = true
       this.#webSocket.pause()
       onExceeded()
     }
@@ -184,7 +210,7 @@ export class WebSocketConnection {
     this.#bytesRead = this.#socket.bytesRead
     const wasPaused = this.#pauses.check(nowMs) > 0
     // While messages are held, the broker cannot hear the client.
-    if (hasHeard || hasSent || wasPaused || this.#held !== undefined) this.#aliveAtMs = nowMs
+    if (hasHeard || hasSent || wasPaused || this.isHolding) this.#aliveAtMs = nowMs
     if (this.#isGivenUp) return this.#webSocket.terminate()
     // A ping queues behind all buffered data, including the kernel's, so a backlog delays the pong.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten
@@ -194,6 +220,7 @@ export class WebSocketConnection {
     if (nowMs - this.#pingedAtMs < PING_MS || this.#isPingWaiting || !this.isOpen) return
     this.#pingedAtMs = nowMs
     this.#keepaliveBytes += PING_BYTES
+    this.pace.expect(1)
     this.#isPingWaiting = true
     this.#webSocket.ping('', false, () => (this.#isPingWaiting = false))
   }
@@ -214,12 +241,31 @@ export class WebSocketConnection {
   }
 
   #deliver(data: Buffer, isBinary: boolean): void {
-    if (this.#held !== undefined) return void this.#held.push([data, isBinary])
-    this.#take?.(data, isBinary)
+    // Only the last frames of a socket that has ended arrive meanwhile. They may depend on the outcome.
+    if (this.#isHandling) return
+    this.pace.charge(this.#take?.(data, isBinary) ?? 'small', data.length)
     const room = this.room()
     if (room === undefined || this.#webSocket.isPaused) return
     this.#webSocket.pause()
-    void room.then(() => this.#held === undefined && this.#webSocket.resume())
+    void room.then(() => this.#resume())
+  }
+
+  #keepPace(): void {
+    const wait = this.#isPaced ? undefined : this.pace.wait()
+    if (wait === undefined) return
+    this.#isPaced = true
+    this.#webSocket.pause()
+    void wait.then(() => {
+      this.#isPaced = false
+      this.#keepPace()
+      this.#resume()
+    })
+  }
+
+  #resume(): void {
+    if (this.isHolding || this.#isCutOff) return
+    this.#webSocket.resume()
+    this.#reader.pump()
   }
 
   /** A client that pings without reading must not grow the buffer. RFC 6455 allows replying to the latest ping only. */

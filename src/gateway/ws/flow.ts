@@ -101,6 +101,8 @@ export class Flow {
     } else {
       this.#credit = spent(this.#credit, sizesOf(chunk))
       this.#inFlightCount++
+      // A client may return the credit for each record.
+      connection.pace.expect(chunk.nextOffset - chunk.fromOffset)
       connection.writeRecords(encode(chunk), () => {
         this.#inFlightCount--
         if (this.#inFlightCount === 0) this.#wakeUp()

@@ -90,6 +90,7 @@ export class UpgradeHandler {
       path,
       host: request.headers.host ?? 'localhost',
       address,
+      peer: addresses.peerOf(request),
       principal: UNKNOWN_CALLER,
       meter: new Meter(usage, UNKNOWN_CALLER, address),
       changes: undefined,
@@ -126,7 +127,7 @@ export class UpgradeHandler {
 
   /** Runs the remaining checks before the 101 response, cheapest first. */
   async #prepare(handshake: Handshake, need: Need | undefined): Promise<Prepared> {
-    const { request, requestId, path, principal, meter } = handshake
+    const { request, requestId, path, meter } = handshake
     const { gateway } = this.#dependencies.sessions
     const isSession = need === undefined
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), ['ticket'])
@@ -140,7 +141,7 @@ export class UpgradeHandler {
       )
     }
     if (address === undefined || need === undefined) return this.#sessionOf(handshake)
-    const openFeed = await prepareSubscription(gateway, address, principal, this.#timers)
+    const openFeed = await prepareSubscription(gateway, address, handshake, this.#timers)
     const source = { options, requestId, path }
     return {
       webSockets: this.#simple,
@@ -148,7 +149,7 @@ export class UpgradeHandler {
     }
   }
 
-  #sessionOf({ request, requestId, host, address, meter }: Handshake): Prepared {
+  #sessionOf({ request, requestId, host, address, peer, meter }: Handshake): Prepared {
     const { unauthenticatedSessionsMax: max } = this.#dependencies.sessions.gateway.options
     if (isStranger(meter.principal) && this.#unauthenticated.size >= max)
       throw new SynodError('overloaded', `${max} sessions are already waiting for their \`auth\` frame.`, {
@@ -167,6 +168,7 @@ export class UpgradeHandler {
           requestId,
           host,
           address,
+          peer,
           meter,
           caller: { authorization: undefined, isRelayed, isPrivate },
           waiting: this.#unauthenticated,

@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http'
-import type { Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { choice, parseQuery, wholeNumber, type Query } from '../server/request.ts'
@@ -9,6 +8,7 @@ import { checkMemberName } from '../records/group-fields.ts'
 import type { Need } from '../server/caller.ts'
 import type { GatewayContext } from '../server/context.ts'
 import { TopicFollower } from '../follow/follow.ts'
+import type { FirstUseContext } from '../follow/group-lookup.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { UNREADABLE_MS_MAX } from '../follow/retry.ts'
 import { findTarget } from '../follow/target.ts'
@@ -46,7 +46,6 @@ export interface SubscriptionAddress {
   readonly from: string | undefined
   readonly group: GroupRequest | undefined
   readonly style: FrameStyle
-  readonly host: string
   /** Applies to the start position only. */
   readonly freshnessOf: FreshnessOf
   readonly query: Query
@@ -68,7 +67,6 @@ export function readAddress(request: IncomingMessage): SubscriptionAddress {
     from: query.get('from'),
     group: groupOf(query),
     style: styleOf(query),
-    host: request.headers.host ?? 'localhost',
     freshnessOf: freshnessOf(request, query),
     query,
     path,
@@ -91,17 +89,17 @@ export class LeaderRedirect extends Error {
 export async function prepareSubscription(
   gateway: GatewayContext,
   address: SubscriptionAddress,
-  principal: Principal,
+  context: FirstUseContext,
   timers: Timers,
 ): Promise<OpenFeed> {
   const { ports, options } = gateway
-  const { group, style, host } = address
+  const { group, style } = address
   if (group !== undefined) {
-    const target = await findGroupTarget({ ports, options, principal, host }, address, group)
+    const target = await findGroupTarget(context, address, group)
     return (connection, onFailed) => simpleGroupFeed(connection, { gateway, timers, target, style }, onFailed)
   }
   const { log, topics } = ports
-  const target = await findTarget({ ports, principal, host }, { ...address, fallback: 'latest' })
+  const target = await findTarget(context, { ...address, fallback: 'latest' })
   const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
   const location = leaderAddress(ports, asked, address)
   // WebSocket clients expect a ws: or wss: location.

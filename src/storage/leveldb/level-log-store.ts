@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { storeId } from '../../types/ids.ts'
 import { spaceOf } from '../disk-space.ts'
-import { exists, makeFolder, readText, syncFolder, replaceFile } from '../folder.ts'
+import { exists, makeDatabasePrivate, makeFolder, readText, syncFolder, replaceFile } from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
 import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
@@ -95,6 +95,7 @@ async function openFiles(
       mustExist: isFormatted,
       warn: (sentence) => options.onWarning?.(sentence),
     })
+    for (const database of [journalFolder, indexFolder]) await makeDatabasePrivate(database)
     return { journal, index: index.database, identity, notes, setIndexAside: () => index.setAside() }
   } catch (error) {
     await journal.close()

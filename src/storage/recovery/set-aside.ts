@@ -13,7 +13,7 @@ const OTHER_FILES = ['index', 'index-damaged', 'clean.json', 'short-runs.json', 
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
   const name = `damaged-${storeId}`
   const place = join(folder, name)
-  await mkdir(place, { recursive: true })
+  await mkdir(place, { recursive: true, mode: 0o700 })
   // After each step the next start must see that a store was here, and must not open it. So the journal goes first, and
   // store.json, which demands a journal even if it is empty, goes last.
   if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test, type TestContext } from 'node:test'
@@ -107,6 +107,7 @@ describe('synod topic export', () => {
     const broken = await startTopic(t, { ends: [3, 1], problemAt: 2 })
     await assert.rejects(run(broken, { output: file }), /Gone/)
     assert.equal(readFileSync(file, 'utf8'), line(0, 0) + line(0, 1))
+    assert.equal(statSync(file).mode & 0o777, 0o600)
     writeFileSync(file, `${readFileSync(file, 'utf8')}{"topic":"ord`)
     const longer = await startTopic(t, { ends: [9, 9] })
     assert.deepEqual(await run(longer, { output: file, resume: true }), [

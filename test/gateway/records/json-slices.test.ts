@@ -2,12 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import {
-  elementSlices,
-  JSON_DEPTH_MAX,
-  memberSlices,
-  parseJson,
-} from '../../../src/gateway/records/json-slices.ts'
+import { parseBatch } from '../../../src/gateway/records/batch-body.ts'
+import { isJson, JSON_DEPTH_MAX, parseJson } from '../../../src/gateway/records/json-slices.ts'
 
 /** JSON text with blanks anywhere between its tokens. */
 const spaced = fc
@@ -16,41 +12,90 @@ const spaced = fc
     ([text, blanks]) =>
       `${blanks.join('')}${JSON.stringify(JSON.parse(text), null, blanks.length)}${blanks.join('')}`,
   )
+/** Valid JSON with a few characters inserted, replaced or removed. */
+const damaged = (texts: fc.Arbitrary<string>) =>
+  fc
+    .tuple(
+      texts,
+      fc.array(fc.tuple(fc.nat(), fc.nat(1), fc.constantFrom('', ...'"\\{}[]:,-+.0e1Eutn \n\0é'.split(''))), {
+        maxLength: 2,
+      }),
+    )
+    .map(([valid, edits]) =>
+      edits.reduce((text, [place, removed, inserted]) => {
+        const at = place % (text.length + 1)
+        return text.slice(0, at) + inserted + text.slice(at + removed)
+      }, valid),
+    )
+const valuesOf = (body: string) => parseBatch(Buffer.from(body)).map(({ draft }) => String(draft.value))
 
-test('the slices of an array are its elements’ sources, byte for byte', () => {
+function isAcceptedByNode(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+test('the values of a batch are their sources, byte for byte', () => {
   fc.assert(
-    fc.property(fc.array(spaced, { maxLength: 6 }), (elements) => {
-      const source = Buffer.from(`[${elements.join(',')}]`)
-      const slices = elementSlices(source).map((slice) => slice.toString('utf8'))
+    fc.property(fc.array(spaced, { minLength: 1, maxLength: 6 }), (values) => {
       assert.deepEqual(
-        slices,
-        elements.map((element) => element.replace(/^[ \n\t\r]+|[ \n\t\r]+$/g, '')),
+        valuesOf(`{"records":[${values.map((value) => `{"key":"value","value" :${value}}`).join(',')}]}`),
+        values.map((value) => value.replace(/^[ \n\t\r]+|[ \n\t\r]+$/g, '')),
       )
     }),
   )
 })
 
-test('an object is sliced into its members’ sources, and the last of a repeated name wins', () => {
+test('slicing handles escapes, brackets inside strings, and a repeated name', () => {
+  const long = `${'x'.repeat(23)}\\"]}\\\\`
+  assert.deepEqual(
+    valuesOf(`{"records":[{"key":"${long}","v\\u0061lue":[{"]":"\\\\\\""}]},{"value":1,"value":-1.5e+10 }]}`),
+    ['[{"]":"\\\\\\""}]', '-1.5e+10'],
+  )
+})
+
+test('the syntax check agrees with JSON.parse', () => {
+  const edges = [
+    '-',
+    '-0',
+    '01',
+    '1.',
+    '.1',
+    '1e',
+    '1E+1',
+    '"\\u12g4"',
+    '"\\/"',
+    '"\t"',
+    '"\x7f"',
+    'nul',
+    '[,]',
+    '{"a"}',
+    '{1:1}',
+  ]
   fc.assert(
-    fc.property(fc.array(fc.tuple(fc.string({ unit: 'binary' }), spaced), { maxLength: 6 }), (members) => {
-      const source = Buffer.from(
-        `{${members.map(([name, text]) => `${JSON.stringify(name)} : ${text}`).join(' , ')}}`,
-      )
-      const parsed = new Map(Object.entries(parseJson(source) as object))
-      const slices = memberSlices(source)
-      assert.deepEqual(new Set(slices.keys()), new Set(parsed.keys()))
-      for (const [name, slice] of slices)
-        assert.deepEqual(JSON.parse(slice.toString('utf8')), parsed.get(name))
-    }),
+    fc.property(damaged(spaced), (text) => isJson(Buffer.from(text)) === isAcceptedByNode(text)),
+    { numRuns: 5_000, examples: edges.map((text) => [text]) },
   )
 })
 
-test('slicing handles escaped quotes, escaped names and brackets inside strings', () => {
-  const source = Buffer.from('{"a\\"}":"]}\\\\","v\\u0061lue":[{"]":"\\\\\\""}],"n":-1.5e+10 }')
-  const members = memberSlices(source)
-  assert.equal(members.get('a"}')?.toString(), '"]}\\\\"')
-  assert.equal(members.get('value')?.toString(), '[{"]":"\\\\\\""}]')
-  assert.equal(members.get('n')?.toString(), '-1.5e+10')
+test('a batch is malformed exactly if JSON.parse rejects it', () => {
+  const batches = spaced.map((value) => `{"records":[{"key":"k","value":${value}},{"value":null}]}`)
+  fc.assert(
+    fc.property(damaged(batches), (text) => {
+      let code: unknown
+      try {
+        valuesOf(text)
+      } catch (error) {
+        code = (error as { code?: string }).code
+        assert.ok(code !== undefined, String(error))
+      }
+      assert.equal(code !== 'malformed-json', isAcceptedByNode(text))
+    }),
+    { numRuns: 3_000 },
+  )
 })
 
 test('text that is not JSON, not UTF-8 or too deep is malformed', () => {

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
+import type { IncomingMessage } from 'node:http'
 import { test } from 'node:test'
 
-import { isOriginAllowed, isUnknownHost, type OriginRules } from '../../../src/gateway/server/cors.ts'
+import {
+  isOriginAllowed,
+  isUnknownHost,
+  mayBeRebound,
+  type OriginRules,
+} from '../../../src/gateway/server/cors.ts'
 import { isLoopback } from '../../../src/types/loopback.ts'
 
 const none = { allowed: [], publicUrl: undefined }
@@ -49,13 +55,17 @@ test('a malformed origin is rejected, even with loopback', () => {
     assert.ok(!isOriginAllowed(origin, '127.0.0.1:8080', rules), origin)
 })
 
-test('a host is unknown if it is a public name that is not configured', () => {
+test('a host is unknown if it is a name that is not configured', () => {
   const isUnknown = (host: string, rules: OriginRules = none) => isUnknownHost(host, () => rules)
   for (const host of [
     'rebound.example:8080',
     'REBOUND.example',
     '127.0.0.1.rebound.example',
     'localhost.example:80',
+    'evil.local',
+    'evil.internal',
+    'evil.test',
+    'evil',
   ])
     assert.ok(isUnknown(host), host)
   for (const host of [
@@ -63,7 +73,6 @@ test('a host is unknown if it is a public name that is not configured', () => {
     '127.0.0.1:8080',
     '[::1]:8080',
     '[::ffff:127.0.0.1]',
-    'broker-1',
     'a.localhost',
     'host.docker.internal:8080',
   ])
@@ -73,6 +82,28 @@ test('a host is unknown if it is a public name that is not configured', () => {
     ['synod.example:8080', 'app.example', 'b.example'].map((host) => isUnknown(host, configured)),
     [false, false, true],
   )
+})
+
+test('programs may use more host names than browsers, and TLS cannot be rebound', () => {
+  const page = { 'accept-language': '' }
+  const nodeFetch = { 'accept-language': '*', 'sec-fetch-mode': 'cors' }
+  const [local, remote] = [{ localAddress: '127.0.0.1' }, { localAddress: '172.17.0.2' }]
+  for (const [expected, host, headers, socket] of [
+    [true, 'evil.local', {}, local],
+    [true, 'evil', page, local],
+    [true, 'evil.example', page, remote],
+    [false, 'upstream', {}, local],
+    [false, 'synod.default.svc', nodeFetch, remote],
+    [false, '172.17.0.2:8080', page, remote],
+    [false, 'synod.example', page, { ...remote, encrypted: true }],
+  ] as const) {
+    const request = { headers: { host, ...headers }, socket } as unknown as IncomingMessage
+    assert.equal(
+      mayBeRebound(request, () => none),
+      expected,
+      host,
+    )
+  }
 })
 
 test('the loopback has several addresses', () => {

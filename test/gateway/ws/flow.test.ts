@@ -60,6 +60,8 @@ class FakeConnection {
     return this.#hasRoom
   }
 
+  readonly pace = { expect: () => {} }
+
   writeRecords(_frames: readonly Buffer[], onFlushed?: () => void): void {
     if (onFlushed !== undefined) this.#onFlushed.push(onFlushed)
   }

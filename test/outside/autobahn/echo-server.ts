@@ -28,7 +28,10 @@ export async function startEchoServer(): Promise<EchoServer> {
     checkHandshake(request)
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
       const connection = new WebSocketConnection(webSocket, socket, performance.now())
-      connection.onMessage((data, isBinary) => webSocket.send(data, { binary: isBinary }))
+      connection.onMessage((data, isBinary) => {
+        webSocket.send(data, { binary: isBinary })
+        return 'small'
+      })
     })
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

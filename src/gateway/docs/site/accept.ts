@@ -1,5 +1,8 @@
 import { SynodError } from '../../../errors.ts'
 
+/** Browsers send fewer than ten. Further ones are ignored. */
+const RANGES_MAX = 32
+
 /**
  * The offered type that the Accept header prefers (RFC 9110, 12.5.1). The first one wins a tie. Errors:
  * 'not-acceptable'.
@@ -8,7 +11,7 @@ export function preferredType<Type extends string>(
   accept: string | undefined,
   offered: readonly Type[],
 ): Type {
-  const ranges = (accept ?? '*/*').split(',').map(rangeOf)
+  const ranges = (accept ?? '*/*').split(',', RANGES_MAX).map(rangeOf)
   let best: Type | undefined
   let bestWeight = 0
   for (const type of offered) {
@@ -29,7 +32,7 @@ interface Range {
 }
 
 function rangeOf(text: string): Range {
-  const [type = '', ...parameters] = text.split(';').map((part) => part.trim().toLowerCase())
+  const [type = '', ...parameters] = text.split(';', RANGES_MAX).map((part) => part.trim().toLowerCase())
   const weight = Number(parameters.find((parameter) => parameter.startsWith('q='))?.slice(2) ?? '1')
   return { type, weight: weight >= 0 && weight <= 1 ? weight : 0 }
 }

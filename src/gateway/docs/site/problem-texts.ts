@@ -21,8 +21,9 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
     'The credentials are valid, but lack the grants in `scope`. The response is the same whether or not the ' +
     'topic exists.',
   'origin-not-allowed':
-    'The request came from a web page whose origin is not allowed. Or it arrived on the loopback interface ' +
-    '(for example from a local proxy) with an unknown Host header, as in a DNS rebinding attack.',
+    'The request came from a web page whose origin is not allowed. Or a page tried to load it as a script, a ' +
+    'style or a frame. Or it has an unknown Host header, as in a DNS rebinding attack, and came from a browser or ' +
+    'over the loopback interface (for example from a local proxy).',
   'producer-fenced':
     'A producer with the same `Producer-Id` and a higher `Producer-Epoch` has stored records. After this ' +
     'error, a WebSocket session is closed with 4506.',

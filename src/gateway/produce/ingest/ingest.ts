@@ -14,6 +14,7 @@ import {
   type AppendOptions,
 } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
+import { skipBlank } from '../../records/json-syntax.ts'
 import { partitionOfKey } from '../../records/topic-lookup.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { watchRequest } from '../../server/long-requests.ts'
@@ -191,7 +192,7 @@ class Ingest {
 
   /** Throws if the line is invalid. The error names the line's number. */
   #take(line: SourceLine): void {
-    if (isBlank(line.source)) return this.#parts.inflow.give(line.byteCount)
+    if (skipBlank(line.source, 0) === line.source.length) return this.#parts.inflow.give(line.byteCount)
     this.#response.holdHead()
     const { draft, partition } = this.#placed(line)
     const entry = { line: line.number, byteCount: line.byteCount, draft }
@@ -267,9 +268,4 @@ class Ingest {
     this.#response.sendReceipts(text)
     inflow.wake()
   }
-}
-
-/** Whether a line has nothing but spaces, tabs and carriage returns. */
-function isBlank(source: Buffer): boolean {
-  return source.every((byte) => byte === 0x20 || byte === 0x09 || byte === 0x0d)
 }

@@ -2,6 +2,7 @@ import { SynodError } from '../../../errors.ts'
 import { withoutBom } from '../../records/json-slices.ts'
 
 const NEWLINE = 0x0a
+const NO_BYTES = Buffer.alloc(0)
 
 /** One line of a body, without its line break and without a byte order mark (`cat a b` can put one on any line). */
 export interface SourceLine {
@@ -28,10 +29,19 @@ export class LineSplitter {
     return this.#heldBytes
   }
 
-  /** Yields the lines that end in this chunk. Errors: 'record-too-large', after yielding the preceding lines. */
+  /**
+   * Yields the lines that end in this chunk. A run of blank lines is one empty line, because blank lines never fill the
+   * window that slows an ingest. Errors: 'record-too-large', after yielding the preceding lines.
+   */
   *push(chunk: Buffer): Generator<SourceLine> {
     let from = 0
     for (let at = chunk.indexOf(NEWLINE); at !== -1; at = chunk.indexOf(NEWLINE, from)) {
+      const blankEnd = this.#heldBytes === 0 ? this.#skipBlankLines(chunk, from) : from
+      if (blankEnd > from) {
+        yield { number: this.#count, source: NO_BYTES, byteCount: blankEnd - from }
+        from = blankEnd
+        continue
+      }
       this.#hold(chunk.subarray(from, at))
       from = at + 1
       yield this.#take(1)
@@ -42,6 +52,20 @@ export class LineSplitter {
   /** The last line, if the body did not end with a line break. */
   end(): SourceLine | undefined {
     return this.#heldBytes === 0 ? undefined : this.#take(0)
+  }
+
+  /** Counts the complete blank lines from `from` on, and returns the position after them. */
+  #skipBlankLines(chunk: Buffer, from: number): number {
+    let end = from
+    for (let at = from; at < chunk.length; at++) {
+      const byte = chunk[at]
+      if (byte === NEWLINE) {
+        this.#count++
+        end = at + 1
+      } else if (byte === 0xef && at === end && chunk[at + 1] === 0xbb && chunk[at + 2] === 0xbf) at += 2
+      else if (byte !== 0x20 && byte !== 0x09 && byte !== 0x0d) break
+    }
+    return end
   }
 
   #hold(piece: Buffer): void {

@@ -78,6 +78,8 @@ export interface ConsumerContext {
   readonly timers: Timers
   readonly group: GroupRef
   readonly isAutoAck: boolean
+  /** Charges the caller for an ack that does not finish records. Only such acks can be repeated without end. */
+  readonly payWrite: () => void
   report(event: GroupEvent): void
   /** The time since the client last sent anything. */
   silentMs(): number

@@ -1,11 +1,11 @@
+import { SMALL_COST } from '../../../limits/meter.ts'
 import type { Timers } from '../../../time/clock.ts'
 import type { GroupRef } from '../../../types/consumer-groups.ts'
 import type { GroupMode } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
-import { findOrCreateGroup } from '../../follow/group-lookup.ts'
+import { findOrCreateGroup, type FirstUseContext } from '../../follow/group-lookup.ts'
 import { findTopic } from '../../records/topic-lookup.ts'
-import type { LookupContext, RequestContext } from '../../server/context.ts'
 import type { CreditGrant } from '../credit.ts'
 import type { SubscriptionState } from '../session/session-frames.ts'
 import type { Ack, Acked, Consumer, ConsumerContext, Ending, RecordLease } from './consumer.ts'
@@ -32,7 +32,7 @@ export interface GroupTarget {
 
 /** Creates the group on first use. Errors: those of `findTopic` and `findOrCreateGroup`. */
 export async function findGroupTarget(
-  context: LookupContext & Pick<RequestContext, 'options'>,
+  context: FirstUseContext,
   { topicName, from }: { readonly topicName: string; readonly from: string | undefined },
   { name, mode, member }: GroupRequest,
 ): Promise<GroupTarget> {
@@ -152,12 +152,13 @@ export class GroupSubscription implements LeaseHolder {
   }
 
   #contextOf(group: GroupRef): ConsumerContext {
-    const { gateway, timers, isAutoAck, pings, output, onFailed } = this.#options
+    const { gateway, timers, isAutoAck, connection, pings, output, onFailed } = this.#options
     return {
       gateway,
       timers,
       group,
       isAutoAck,
+      payWrite: () => connection.pace.pay(SMALL_COST),
       silentMs: () => pings.silentMs,
       leaseMs: () => this.leaseMs,
       setLeaseMs: (leaseMs) => {

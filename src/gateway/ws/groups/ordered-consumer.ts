@@ -86,6 +86,11 @@ export class OrderedConsumer implements Consumer, MemberListener {
     const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
     if (accepted.length + release.length === 0) return { lost }
 
+    const isProgress = positions.some((position) => {
+      const owned = this.#find(position)!
+      return position.nextOffset > owned.ackedOffset && position.nextOffset <= owned.sentOffset
+    })
+    if (!isProgress || failed.length + release.length > 0) this.#context.payWrite()
     this.#setState(release, 'released')
     const stale = await this.#commit({ positions, failed, release })
     return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }

@@ -73,6 +73,8 @@ export class Outbox {
     const { connection, output, isAutoAck } = this.#options
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#credit = { records: this.#credit.records - records.length, bytes: this.#credit.bytes - bytes }
+    // A client may acknowledge each record, and return its credit.
+    connection.pace.expect(2 * records.length)
     for (const slice of frameSizedSlices(records, isAutoAck ? output.recordsPerPing : Infinity)) {
       connection.writeRecords(output.encode(slice, lease))
       if (isAutoAck) this.#ackOnReceipt(slice.map(idOf), lease)

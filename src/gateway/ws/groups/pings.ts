@@ -38,6 +38,7 @@ export class Pings {
   }
 
   get silentMs(): number {
+    if (this.#connection.isHolding) this.#heardAtMs = this.#timers.nowMs()
     return this.#timers.nowMs() - this.#heardAtMs
   }
 

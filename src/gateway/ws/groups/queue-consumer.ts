@@ -155,6 +155,8 @@ export class QueueConsumer implements Consumer {
     const { delivery, extend } = settlement
     const named = recordsOf(settlement)
     const isHeld = this.#held.remove(delivery, named)
+    const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
+    if (!isProgress) this.#context.payWrite()
     const { lost, leaseMs } = await (isHeld
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))

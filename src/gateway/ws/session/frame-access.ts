@@ -1,5 +1,6 @@
 import { FEEDS } from '../../feeds/feeds.ts'
 import type { Need } from '../../server/caller.ts'
+import type { FrameCost } from '../frame-pace.ts'
 import type { ClientFrame, ClientFrameOf } from './session-frames.ts'
 
 /**
@@ -24,6 +25,24 @@ const FRAME_ACCESS = {
   ack: 'subscription',
   release: 'subscription',
 } satisfies { readonly [Type in ClientFrame['type']]: FrameAccess<ClientFrameOf<Type>> }
+
+/** A new client frame does not compile without an entry. */
+const FRAME_COST: Readonly<Record<ClientFrame['type'], FrameCost>> = {
+  auth: 'request',
+  subscribe: 'request',
+  watch: 'request',
+  seek: 'request',
+  produce: 'produce',
+  ping: 'small',
+  credit: 'small',
+  unsubscribe: 'small',
+  ack: 'small',
+  release: 'small',
+}
+
+export function costOf({ type }: ClientFrame): FrameCost {
+  return FRAME_COST[type]
+}
 
 export function needOf(frame: ClientFrame): Need | undefined {
   const access = FRAME_ACCESS[frame.type] as FrameAccess<ClientFrame>

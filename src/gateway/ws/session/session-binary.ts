@@ -4,7 +4,7 @@ import { SynodError } from '../../../errors.ts'
 import type { RecordForm } from '../../../types/record.ts'
 import { cachedEncoding } from '../../follow/encoded-batch.ts'
 import type { PlacedDraft } from '../../records/append.ts'
-import { fieldError, parseRecordHeads } from '../../records/batch-body.ts'
+import { fieldError, parseRecordList, placedDrafts } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
 import { recordHeadJson } from '../../records/record-json.ts'
 import { recordsOf, type Chunk } from '../../follow/follow.ts'
@@ -34,7 +34,7 @@ export const BINARY_CODEC: SessionCodec = {
       throw invalid('', `${values.length} bytes follow the header of '${frame.type}', which has no values.`)
     return frame
   },
-  recordsOf: placedDrafts,
+  recordsOf: draftsWithValues,
   frame: (frame) => Buffer.concat(message([Buffer.from(JSON.stringify(frame))], [])),
   produced: (id, results) => Buffer.concat(message([Buffer.from(producedJson(id, results))], [])),
   records: recordsMessage,
@@ -76,10 +76,14 @@ function split(data: Buffer): { readonly header: Buffer; readonly values: Buffer
 }
 
 /** Errors: those of `parseBatch` for the header; 'invalid-field' if the values do not match the header. */
-function placedDrafts(data: Buffer, { records }: ClientFrameOf<'produce'>): PlacedDraft[] {
+function draftsWithValues(data: Buffer, { records }: ClientFrameOf<'produce'>): PlacedDraft[] {
   const { values } = split(data)
-  const shapes = Array.isArray(records) ? records.map(shapeOf) : []
-  const placed = parseRecordHeads(Array.isArray(records) ? shapes.map(({ rest }) => rest) : records)
+  const { list, sourceOf } = parseRecordList(records)
+  const shapes = list.map(shapeOf)
+  const placed = placedDrafts(
+    shapes.map(({ rest }) => rest),
+    sourceOf,
+  )
   let at = 0
   const drafts = placed.map(({ draft, partition }, index): PlacedDraft => {
     const { form, size } = shapes[index] ?? {}

@@ -1,8 +1,8 @@
 import { SynodError } from '../../../errors.ts'
 import { unknownNameHint } from '../../../types/did-you-mean.ts'
-import { fieldError, parseBatch } from '../../records/batch-body.ts'
-import { BATCH_DEPTH, memberSlices, parseJson, withoutBom } from '../../records/json-slices.ts'
-import { withoutUnsetFields } from '../../records/unset-fields.ts'
+import { fieldError, parseRecordList, placedDrafts } from '../../records/batch-body.ts'
+import { beforeValidation } from '../../records/before-validation.ts'
+import { parseEnvelope, withoutBom, type Envelope } from '../../records/json-slices.ts'
 import { encodedOnce, encodeLines } from '../../follow/encoded-batch.ts'
 import type { Chunk } from '../../follow/follow.ts'
 import { withMembers } from '../../records/group-fields.ts'
@@ -19,9 +19,31 @@ import { READ_FRAMES, type ClientFrame } from './session-frames.ts'
 const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
 const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
-/** Errors: 'malformed-json', and 'unknown-field' or 'invalid-field' with a pointer. */
+/** The faults of a frame up to this size are too few to be costly, so it is validated as it is first. */
+const SHORT_FRAME_BYTES = 512
+/** The bounds fit an `ack` whose lists are all full. */
+const FRAME: Envelope = {
+  kind: 'body',
+  sliced: 'records',
+  depth: 1,
+  isDeferred: true,
+  itemsMax: 12_000,
+  bytesMax: 1024 * 1024,
+  tooLarge: () =>
+    fieldError(
+      'invalid-field',
+      '',
+      'The frame has more than 1 MiB or 12,000 values, apart from the records of a produce.',
+      FRAMES_HINT,
+    ),
+}
+
+/**
+ * The `records` of a produce stay unparsed, because the caller's rights are not known yet.
+ * Errors: 'malformed-json', and 'unknown-field' or 'invalid-field' with a pointer.
+ */
 export function readFrame(json: Buffer): ClientFrame {
-  const body = parseJson(withoutBom(json), BATCH_DEPTH)
+  const { envelope: body, sourceOf } = parseEnvelope(withoutBom(json), FRAME)
   const type: unknown = typeof body === 'object' && body !== null && 'type' in body ? body.type : undefined
   const names = Object.keys(READ_FRAMES)
   if (typeof type !== 'string' || !Object.hasOwn(READ_FRAMES, type)) {
@@ -34,9 +56,13 @@ export function readFrame(json: Buffer): ClientFrame {
     )
   }
   const schema = READ_FRAMES[type as keyof typeof READ_FRAMES]
-  const asSent = schema.safeParse(body)
-  const parsed = asSent.success ? asSent : schema.safeParse(withoutUnsetFields(schema, body))
-  if (parsed.success) return parsed.data
+  const asSent = json.length <= SHORT_FRAME_BYTES ? schema.safeParse(body) : undefined
+  const parsed = asSent?.success === true ? asSent : schema.safeParse(beforeValidation(schema, body))
+  if (parsed.success) {
+    const frame = parsed.data
+    if (frame.type === 'produce' && Array.isArray(frame.records)) frame.records = sourceOf(frame.records)
+    return frame
+  }
   const issue = parsed.error.issues[0]
   const pointer = (issue?.path ?? []).map((part) => `/${String(part).slice(0, 128)}`).join('')
   if (issue?.code === 'unrecognized_keys') {
@@ -91,17 +117,14 @@ export const TEXT_CODEC: SessionCodec = {
       hint: 'Open the session with the subprotocol synod.v1.bin.',
     })
   },
-  recordsOf: (data) => parseBatch(batchOf(data)),
+  recordsOf(_, { records }) {
+    const { list, sourceOf } = parseRecordList(records)
+    return placedDrafts(list, sourceOf)
+  },
   frame: (frame) => textFrame(JSON.stringify(frame)),
   produced: (id, results) => textFrame(producedJson(id, results)),
   records: recordsText,
   groupRecords: (records, head) => [textFrame(groupRecordsJson(records, head, recordJson))],
-}
-
-/** Slices a produce frame into the body of an HTTP batch, which preserves values byte for byte. */
-function batchOf(data: Buffer): Buffer {
-  const records = memberSlices(withoutBom(data)).get('records') ?? Buffer.from('null')
-  return Buffer.concat([Buffer.from('{"records":'), records, Buffer.from('}')])
 }
 
 function recordsText(chunk: Chunk, head: RecordsHead): readonly Buffer[] {

@@ -1,18 +1,19 @@
+import { CLUSTER_SECRET } from '../../../access/principal.ts'
 import { SynodError } from '../../../errors.ts'
-import { checkRule } from '../../server/caller.ts'
+import { checkRule, type Need } from '../../server/caller.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { describeError, reportSafely } from '../../server/error-report.ts'
 import { auditError, auditSecretUse } from '../../server/request-audit.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
+import type { FrameCost } from '../frame-pace.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../frame-size.ts'
 import { AUTH_BYTES_MAX } from './access-frames.ts'
-import { needOf } from './frame-access.ts'
+import { costOf, needOf } from './frame-access.ts'
 import { SessionAccess, type SessionAccessOptions } from './session-access.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrame, ServerFrame } from './session-frames.ts'
-import { paceSession } from './session-pace.ts'
 import { SessionProduces, type SessionParts } from './session-produces.ts'
 import { SUBPROTOCOLS } from './session-protocol.ts'
 import { SUBSCRIPTIONS_MAX, SubscriptionTable } from './subscription-table.ts'
@@ -32,6 +33,7 @@ export interface SessionOptions extends Pick<SessionAccessOptions, 'meter' | 'ca
   readonly requestId: string
   readonly host: string
   readonly address: string
+  readonly peer: string
 }
 
 /** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
@@ -141,8 +143,18 @@ export class Session implements ServedSocket {
   #context(): RequestContext {
     const { principal } = this.#access
     if (this.#latestContext?.principal === principal) return this.#latestContext
-    const { parts, requestId, host, address, meter } = this.#options
-    const request = { requestId, path: SESSION_PATH, search: '', params: [], host, address, principal, meter }
+    const { parts, requestId, host, address, peer, meter } = this.#options
+    const request = {
+      requestId,
+      path: SESSION_PATH,
+      search: '',
+      params: [],
+      host,
+      address,
+      peer,
+      principal,
+      meter,
+    }
     return (this.#latestContext = { ...parts.gateway, ...request, rule: 'anyone' })
   }
 
@@ -194,35 +206,41 @@ export class Session implements ServedSocket {
     this.#connection.giveUp(code, error.code)
   }
 
-  #take(data: Buffer, isBinary: boolean): void {
-    const { isOpen } = this.#connection
-    if (this.#hasFailed || this.#produces.isFenced) return
-    if (!this.#access.isAdmitted && data.length > AUTH_BYTES_MAX) return this.#access.rejectOversized()
-    let frame: ClientFrame
+  #take(data: Buffer, isBinary: boolean): FrameCost {
+    const frame = this.#read(data, isBinary)
+    if (frame === undefined) return 'small'
+    if (!this.#access.isAdmitted && frame.type !== 'auth') this.#access.rejectFirstFrame(idOf(frame))
+    // An ack that crosses the broker's close frame still saves its work from being repeated.
+    else if (this.#connection.isOpen || frame.type === 'ack') this.#handle(frame, data)
+    return costOf(frame)
+  }
+
+  /** Undefined if the session has failed, before this frame or because of it. */
+  #read(data: Buffer, isBinary: boolean): ClientFrame | undefined {
+    if (this.#hasFailed || this.#produces.isFenced) return undefined
     try {
-      frame = this.#options.codec.read(data, isBinary)
+      if (this.#access.isAdmitted || data.length <= AUTH_BYTES_MAX)
+        return this.#options.codec.read(data, isBinary)
+      this.#access.rejectOversized()
     } catch (error) {
       this.#fail(error, {}, CLOSE_CODE.BAD_FRAME)
-      return
     }
-    if (!this.#access.isAdmitted && frame.type !== 'auth') return this.#access.rejectFirstFrame(idOf(frame))
-    // An ack that crosses the broker's close frame still saves its work from being repeated.
-    if (isOpen || frame.type === 'ack') this.#handle(frame, data)
+    return undefined
   }
 
   #handle(frame: ClientFrame, data: Buffer): void {
-    paceSession(this.#connection, this.#options.meter, frame.type, data.length)
     const need = needOf(frame)
     try {
       if (need !== undefined) checkRule(this.#access.principal, need.requirement, need.target)
     } catch (error) {
-      const topic = need?.target.topic
-      this.#auditError(`frame:${frame.type}`, error, topic && `/v1/topics/${topic}`)
+      this.#auditError(`frame:${frame.type}`, error, pathOf(need))
       // With a sid, the error would end a running subscription that happens to have the same one.
       const isNew =
         (frame.type === 'subscribe' || frame.type === 'watch') && !this.#subscriptions.has(frame.sid)
       return this.#sendError(error, { id: idOf(frame), sid: isNew ? frame.sid : undefined })
     }
+    if (need !== undefined && this.#access.principal.id === CLUSTER_SECRET)
+      auditSecretUse({ ...this.#context(), path: pathOf(need) }, `frame:${frame.type}`)
     switch (frame.type) {
       case 'auth':
         return this.#access.authenticate(frame)
@@ -289,6 +307,11 @@ export class Session implements ServedSocket {
     if (this.#access.isAdmitted) this.close(code, reason)
     else this.#connection.giveUp(code, reason)
   }
+}
+
+function pathOf(need: Need | undefined): string {
+  const topic = need?.target.topic
+  return topic === undefined ? SESSION_PATH : `/v1/topics/${topic}`
 }
 
 function idOf(frame: ClientFrame): string | undefined {

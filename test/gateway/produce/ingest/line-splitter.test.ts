@@ -3,7 +3,6 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { LineSplitter } from '../../../../src/gateway/produce/ingest/line-splitter.ts'
-import { pluck } from '../../../support/lists.ts'
 
 function split(chunks: readonly string[], lineBytesMax = 1_000) {
   const splitter = new LineSplitter(lineBytesMax)
@@ -21,13 +20,10 @@ test('lines do not depend on chunk boundaries', () => {
     fc.property(fc.array(fc.string({ unit: fc.constantFrom('a', 'é', '\n', '{') })), (chunks) => {
       const body = chunks.join('')
       const lines = split(chunks)
-      const expected = body.split('\n')
-      if (expected.at(-1) === '') expected.pop()
-      assert.deepEqual(pluck(lines, 'text'), expected)
-      assert.deepEqual(
-        pluck(lines, 'number'),
-        expected.map((_, index) => index + 1),
-      )
+      const expected = body.split('\n').map((text, index) => [index + 1, text])
+      const found = lines.map(({ number, text }) => [number, text])
+      const [filled, expectedFilled] = [found, expected].map((all) => all.filter(([, text]) => text !== ''))
+      assert.deepEqual(filled, expectedFilled)
       const byteCount = lines.reduce((sum, line) => sum + line.byteCount, 0)
       assert.equal(byteCount, Buffer.byteLength(body))
     }),

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../../src/errors.ts'
-import { withoutUnsetFields } from '../../../../src/gateway/records/unset-fields.ts'
+import { beforeValidation } from '../../../../src/gateway/records/before-validation.ts'
 import { BINARY_CODEC } from '../../../../src/gateway/ws/session/session-binary.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES } from '../../../../src/gateway/ws/session/session-frames.ts'
 import { TEXT_CODEC } from '../../../../src/gateway/ws/session/session-json.ts'
@@ -72,7 +72,7 @@ test('rule 8: invalid frames are rejected, in both forms', () => {
     fc.property(anyFrame, fc.noBias(fc.nat()), (drawn, seed) => {
       const spoilt = JSON.parse(JSON.stringify(mutateJson(drawn, new Random(seed)) ?? null)) as unknown
       const isFrame = Object.values(CLIENT_FRAMES).some(
-        (schema) => schema.safeParse(withoutUnsetFields(schema, spoilt)).success,
+        (schema) => schema.safeParse(beforeValidation(schema, spoilt)).success,
       )
       for (const read of readBoth(spoilt)) assert.equal(read !== undefined, isFrame, JSON.stringify(spoilt))
     }),
