@@ -1,4 +1,5 @@
-const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts', 'limits/pool.ts']
+const SHARES = ['pool', 'fair-queue', 'work-queue'].map((name) => `limits/${name}.ts`)
+const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts', ...SHARES]
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 
 // Each step of the gateway may import the steps before it.
@@ -51,7 +52,7 @@ export const LAYERS = {
   access: BASE,
   jwt: [...BASE, 'access', 'observability', 'listener/trust-anchors.ts'],
   limits: [...BASE, 'access'],
-  'limits/pool.ts': ['types', 'errors.ts'],
+  ...Object.fromEntries(SHARES.map((file) => [file, ['types', 'errors.ts', 'time', ...SHARES]])),
   audit: [...BASE, 'observability'],
 
   paxos: ['types'],

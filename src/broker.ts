@@ -7,7 +7,7 @@ import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
 import { describeAccessMetrics, describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
-import { connectionsWithin, openFilesMax, tlsConnectionsWithin } from './broker/open-files.ts'
+import { connectionsWithin, openFilesMax, connectionsInMemory } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import { BrokerSecrets, type SecretChange } from './broker/secrets/broker-secrets.ts'
 import { describeSecretMetrics } from './broker/secrets/metrics.ts'
@@ -21,6 +21,8 @@ import { createMetrics, type Metrics } from './observability/metrics.ts'
 import { countStages, type Stages } from './observability/stages.ts'
 import { SYSTEM_CLOCK } from './time/clock.ts'
 import type { DamageReport } from './storage/log-store.ts'
+import { monitorPools } from './broker/monitors/pool-monitor.ts'
+import type { Ticker } from './time/ticker.ts'
 import { openBrokerStore } from './broker/open-store.ts'
 import { DamagedStoreError, DataFolderError } from './storage/storage-errors.ts'
 import type { LevelLogStore } from './storage/leveldb/level-log-store.ts'
@@ -84,6 +86,7 @@ class Broker implements RunningBroker {
   readonly #composition: Composition
   readonly #gateway: Gateway
   readonly #management: ManagementServer
+  readonly #poolMonitor: Ticker
   #publicPort = 0
   managementPort: number | undefined
   isRemoved = false
@@ -174,6 +177,14 @@ class Broker implements RunningBroker {
       metrics: () => metrics.render(),
       log: logger,
     })
+    const pools = () => [
+      ...this.#gateway.pools,
+      ...transport.pools,
+      engine.readAhead.loads.places,
+      this.#management.connections,
+      ...(this.#composition.control?.services.access.pools ?? []),
+    ]
+    this.#poolMonitor = monitorPools(pools, { metrics, logger, clock: SYSTEM_CLOCK })
     describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
     describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
@@ -205,6 +216,7 @@ class Broker implements RunningBroker {
     if (management.port !== undefined)
       this.managementPort = await this.#management.listen(management.host, management.port)
     this.#secrets.start()
+    this.#poolMonitor.start()
     warnOfPlaintext(this.#config, this.#secrets, this.#logger)
   }
 
@@ -221,6 +233,7 @@ class Broker implements RunningBroker {
   async #stop(): Promise<void> {
     this.#logger.info({}, 'The broker is shutting down.')
     this.#secrets.stop()
+    this.#poolMonitor.stop()
     await this.#composition.leave()
     await this.#gateway.close({ drainMs: 1_000, writesMs: 3_000 })
     await this.#composition.stop()
@@ -262,11 +275,14 @@ class Broker implements RunningBroker {
       ingestBytesMax: memory.ingestBytesMax,
       responseBytesMax: memory.responseBytesMax,
       sessionUnfinishedBytesMax: memory.sessionBytesMax,
+      backlogBytesMax: memory.backlogBytesMax,
+      pipelinedRequestsMax: memory.pipelinedRequestsMax,
+      followedPartitionsMax: memory.followedPartitionsMax,
       tls,
       connectionsMax: Math.min(
         DEFAULT_GATEWAY_OPTIONS.connectionsMax,
         connectionsWithin(openFilesMax()),
-        tls === undefined ? Infinity : tlsConnectionsWithin(memory.tlsBytesMax),
+        connectionsInMemory(memory.connectionBytesMax, tls !== undefined),
       ),
       version: VERSION,
       metrics: () => this.#metrics.render(),

@@ -6,11 +6,12 @@ import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
 /** Runs a benchmark against three new brokers in a temporary folder, and removes both afterwards. */
 export async function withCluster(
   run: (cluster: DevCluster, folder: string) => Promise<void>,
+  args: readonly string[] = [],
 ): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
   let cluster: DevCluster | undefined
   try {
-    cluster = await launchDev({ folder: join(folder, 'data') })
+    cluster = await launchDev({ folder: join(folder, 'data'), args })
     await run(cluster, folder)
   } finally {
     await cluster?.stop()

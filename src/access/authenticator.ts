@@ -22,6 +22,8 @@ import {
 export interface Caller {
   /** The Authorization header. */
   readonly authorization: string | undefined
+  /** The client's IP address. Checks that have to wait are charged to it. */
+  readonly address: string
   /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
   readonly ticket?:
     { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean } | undefined
@@ -90,7 +92,7 @@ export class Authenticator {
     // A proxy in front of an open cluster may pass on the credentials that it has checked itself.
     if (anonymous.isOpen) return anonymous
     if (anonymous.whyClosed === undefined && JWT_START.test(credential)) {
-      const verified = this.#options.jwts.verify(credential)
+      const verified = this.#options.jwts.verify(credential, caller.address)
       return verified instanceof Promise
         ? verified.then((each) => this.resolve(each))
         : this.resolve(verified)

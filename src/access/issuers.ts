@@ -99,7 +99,7 @@ export type JwtIssuer = Extract<Issuer, { kind: 'jwt' }>
 /** The part of access control that needs I/O. `src/jwt` implements it. */
 export interface Jwts {
   /** Returns a promise unless the JWT is cached. Errors: 'unauthenticated', 'overloaded', 'issuer-unavailable'. */
-  verify(text: string): JwtIdentity | Promise<JwtIdentity>
+  verify(text: string, address: string): JwtIdentity | Promise<JwtIdentity>
   /** Whether the issuer, with its current settings and keys, would still accept the JWT's signature, audience and subject. */
   isTrusted(identity: JwtIdentity, issuer: JwtIssuer): boolean
 }

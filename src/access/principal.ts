@@ -1,3 +1,4 @@
+import { networkOf, strangerAt, type Holder } from '../types/holder.ts'
 import type { Grant } from './grants.ts'
 import type { CertificateIdentity, JwtIdentity } from './statement.ts'
 
@@ -70,6 +71,15 @@ export const UNKNOWN_CALLER: Principal = {
 /** Whether the caller has neither credentials nor grants. Anyone can be such a caller, so it must be cheap to serve. */
 export function isStranger({ id, grants }: Principal): boolean {
   return id === ANONYMOUS && grants.length === 0
+}
+
+/** To whom pools charge the work of a principal. `address` separates callers that have no subject. */
+export function holderOf({ id, identity, issuer, grants }: Principal, address: string): Holder {
+  if (id === ANONYMOUS) return strangerAt(address)
+  const isAdmin = grants.includes('admin')
+  if (issuer !== undefined) return { group: `issuer:${issuer.name}`, caller: id, isAdmin }
+  const subject = identity.kind === 'token' ? identity.subject : undefined
+  return { group: id, caller: subject ?? networkOf(address), isAdmin }
 }
 
 /** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */

@@ -1,15 +1,16 @@
 import { hash, randomBytes } from 'node:crypto'
 import { SynodError } from '../errors.ts'
+import { Pool, type Claim } from '../limits/pool.ts'
 import { brokerId, type BrokerId } from '../types/ids.ts'
-import type { Identity, Principal } from './principal.ts'
+import { holderOf, type Identity, type Principal } from './principal.ts'
 
 export const TICKET_LIFETIME_MS = 30_000
 /** A ticket is its prefix, the broker that keeps it, and 256 random bits. */
 export const TICKET_TEXT = /synod_ticket_([1-9]\d{0,4})_[\w-]{43}/
-/** Unused tickets of one principal and subject, and the memory of all tickets at one broker. */
-export const TICKETS_MAX = { perHolder: 1_000, bytes: 32 * 1024 * 1024 }
+/** The memory of all tickets at one broker. */
+const TICKET_BYTES_MAX = 16 * 1024 * 1024
 /** The memory of an entry, besides its content. */
-const ENTRY_BYTES = 300
+const ENTRY_BYTES = 600
 
 /** What a ticket stands for. */
 export interface TicketContent {
@@ -21,38 +22,41 @@ export interface TicketContent {
 interface Entry {
   /** The content as JSON, whose size is known. */
   readonly json: string
-  readonly holder: string
+  readonly claim: Claim
   readonly expiresAtMs: number
 }
 
 /**
- * The unused tickets that this broker has created, by their hash. When it is full, it drops the oldest. A ticket is
- * normally used at once, so that harms far fewer clients than rejecting new tickets would.
+ * The unused tickets that this broker has created, by their hash. When it is full, it drops the oldest of the
+ * largest holder. A ticket is normally used at once, so that harms far fewer clients than rejecting new tickets would.
  */
 export class TicketStore {
+  readonly bytes = new Pool({
+    name: 'tickets',
+    unit: 'bytes for unused tickets',
+    capacity: TICKET_BYTES_MAX,
+    loser: 'oldest',
+  })
   readonly #broker: BrokerId
   readonly #nowMs: () => number
-  /** Oldest first, as are the sets below. */
+  /** Oldest first. */
   readonly #entries = new Map<string, Entry>()
-  readonly #byHolder = new Map<string, Set<string>>()
-  #byteCount = 0
 
   constructor(broker: BrokerId, nowMs: () => number) {
     this.#broker = broker
     this.#nowMs = nowMs
   }
 
-  create({ id, name, identity }: Principal, origin: string | undefined): string {
+  create(principal: Principal, origin: string | undefined): string {
     const text = `synod_ticket_${this.#broker}_${randomBytes(32).toString('base64url')}`
-    const json = JSON.stringify({ identity, origin } satisfies TicketContent)
-    const [digest, holder, nowMs] = [digestOf(text), `${id} ${name}`, this.#nowMs()]
-    const held = this.#byHolder.get(holder) ?? new Set()
-    this.#byHolder.set(holder, held.add(digest))
-    this.#entries.set(digest, { json, holder, expiresAtMs: nowMs + TICKET_LIFETIME_MS })
-    this.#byteCount += ENTRY_BYTES + json.length
-    if (held.size > TICKETS_MAX.perHolder) this.#delete(held.values().next().value!)
+    const json = JSON.stringify({ identity: principal.identity, origin } satisfies TicketContent)
+    const [digest, nowMs] = [digestOf(text), this.#nowMs()]
+    const claim = this.bytes.take(holderOf(principal, ''), ENTRY_BYTES + json.length, () =>
+      this.#delete(digest),
+    )
+    this.#entries.set(digest, { json, claim, expiresAtMs: nowMs + TICKET_LIFETIME_MS })
     for (const [oldest, { expiresAtMs }] of this.#entries) {
-      if (expiresAtMs > nowMs && this.#byteCount <= TICKETS_MAX.bytes) break
+      if (expiresAtMs > nowMs) break
       this.#delete(oldest)
     }
     return text
@@ -69,10 +73,7 @@ export class TicketStore {
     const entry = this.#entries.get(digest)
     if (entry === undefined) return undefined
     this.#entries.delete(digest)
-    this.#byteCount -= ENTRY_BYTES + entry.json.length
-    const held = this.#byHolder.get(entry.holder)!
-    held.delete(digest)
-    if (held.size === 0) this.#byHolder.delete(entry.holder)
+    entry.claim.release()
     return entry
   }
 }

@@ -18,6 +18,7 @@ import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import { Loop } from '../partition/replica/loop.ts'
 import { Registry } from '../partition/hosting/registry.ts'
+import { ReadAhead } from '../partition/log/read-ahead.ts'
 import type { ReplicaEvents } from '../partition/replica/replica-history.ts'
 import type { ReplicaHost } from '../partition/replica/replica-host.ts'
 import { Router } from '../partition/routing/router.ts'
@@ -67,6 +68,7 @@ export interface Engine extends Environment {
   readonly replicaEvents: EventEmitter<ReplicaEvents>
   /** Hosting opens the shards of consumer groups through it, and their service listens to it. */
   readonly shardTopic: ShardTopic
+  readonly readAhead: ReadAhead
   readonly audit: AuditLog
 }
 
@@ -136,6 +138,17 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     checkpointEntries: config.overrides?.checkpointEntries,
   })
   const audit = new AuditLog({ auditLogger: logger, ...environment, broker: brokerId, wallMs })
-  const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
+  const readAhead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs())
+  const parts = {
+    readAhead,
+    metadata,
+    loop,
+    heartbeats,
+    voteEligibility,
+    consistencyChecks,
+    router,
+    host,
+    shardTopic,
+  }
   return { ...shared, self, audit, replicaEvents, ...parts }
 }

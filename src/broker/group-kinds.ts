@@ -1,6 +1,5 @@
 import type { GroupKind, InternalTopic } from '../partition/hosting/group-kind.ts'
 import { recordsKind } from '../partition/log/partition.ts'
-import { ReadAhead } from '../partition/log/read-ahead.ts'
 import { TailCache } from '../partition/log/tail-cache.ts'
 import { unknownFeature } from '../types/feature-level.ts'
 import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../types/topic.ts'
@@ -10,11 +9,11 @@ import type { Engine } from './engine.ts'
 export const INTERNAL_TOPICS: InternalTopic[] = []
 
 /** Decides which state machine the partitions of a topic run. */
-export function groupKinds({ config, clock, time, shardTopic }: Engine): (topic: Topic) => GroupKind {
+export function groupKinds({ config, readAhead, time, shardTopic }: Engine): (topic: Topic) => GroupKind {
   const { memory } = config
   const records = recordsKind({
     cache: new TailCache(memory.tailCacheBytes),
-    ahead: new ReadAhead(memory.readAheadBytes, () => clock.nowMs()),
+    ahead: readAhead,
     time,
   })
   return ({ name }) => {

@@ -6,11 +6,11 @@ export function connectionsWithin(openFilesMax: number): number {
   return Math.floor(openFilesMax * CLIENTS_SHARE)
 }
 
-/** The measured memory of one idle TLS connection. A plain one needs 10 KiB. */
-const TLS_CONNECTION_BYTES = 38 * 1024
+/** The measured memory of one idle connection. */
+const CONNECTION_BYTES = { plain: 10 * 1024, tls: 38 * 1024 }
 
-export function tlsConnectionsWithin(bytes: number): number {
-  return Math.floor(bytes / TLS_CONNECTION_BYTES)
+export function connectionsInMemory(bytes: number, hasTls: boolean): number {
+  return Math.floor(bytes / CONNECTION_BYTES[hasTls ? 'tls' : 'plain'])
 }
 
 /** Half of the reserve. The store needs the other half. */

@@ -4,10 +4,18 @@ const MIB = 2 ** 20
 export const MEMORY_BYTES_MIN = 128 * MIB
 /** Twice the largest batch, so that smaller batches cannot starve it. */
 const STORING_BYTES_MIN = 8 * MIB
+/** The bodies that are being stored cannot be evicted, so their pool must have room beside them. */
+const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
+/** The largest batch and its encoding. */
+const BACKLOG_BYTES_MIN = 32 * MIB
+/** A request that Node has parsed, with its response. */
+const REQUEST_BYTES = 4 * 1024
+/** A read that waits at the end of a partition. */
+const READER_BYTES = 3 * 1024
 /** The largest batch. */
 const TAIL_CACHE_BYTES_MIN = 4 * MIB
 
-/** The limit of each cache, queue and buffer, in bytes. */
+/** The limit of each cache, queue and buffer, in bytes unless noted. */
 export interface MemoryShares {
   /** The newest batches of all partitions. */
   readonly tailCacheBytes: number
@@ -25,25 +33,34 @@ export interface MemoryShares {
   readonly responseBytesMax: number
   /** Partly received session frames. Above the limit: close code 1013. */
   readonly sessionBytesMax: number
-  /** The buffers of idle TLS connections. Above the limit, new connections are closed. */
-  readonly tlsBytesMax: number
+  /** Records that wait for slow readers. Above the limit, the reader that has waited longest is disconnected. */
+  readonly backlogBytesMax: number
+  /** The buffers of idle connections. They set the connection limit. */
+  readonly connectionBytesMax: number
+  /** A count. Above the limit, the connection is closed. */
+  readonly pipelinedRequestsMax: number
+  /** A count of readers times their partitions. Above the limit: 'overloaded'. */
+  readonly followedPartitionsMax: number
 }
 
 /**
- * Divides the memory budget. Without TLS, the shares add up to only about a third of it, because bytes are copied between them,
- * garbage is collected late, and indexes, connections and LevelDB grow with the cluster.
+ * Divides the memory budget. The shares for records add up to only half of it, because bytes are copied between them, garbage is
+ * collected late, and indexes, connections and LevelDB grow with the cluster.
  */
 export function memoryShares(bytes: number): MemoryShares {
   return {
     tailCacheBytes: Math.max(bytes / 128, TAIL_CACHE_BYTES_MIN),
     readAheadBytes: bytes / 64,
     appendQueueBytesMax: bytes / 16,
-    bodyBytesMax: bytes / 16,
+    bodyBytesMax: Math.max(bytes / 16, BODY_BYTES_MIN),
     storingBytesMax: Math.max(bytes / 64, STORING_BYTES_MIN),
     ingestBytesMax: bytes / 16,
     responseBytesMax: bytes / 16,
     sessionBytesMax: bytes / 16,
-    tlsBytesMax: bytes / 4,
+    backlogBytesMax: Math.max(bytes / 8, BACKLOG_BYTES_MIN),
+    connectionBytesMax: bytes / 4,
+    pipelinedRequestsMax: Math.floor(bytes / 16 / REQUEST_BYTES),
+    followedPartitionsMax: Math.floor(bytes / 4 / READER_BYTES),
   }
 }
 

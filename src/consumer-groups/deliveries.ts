@@ -142,16 +142,21 @@ export class Deliveries {
     const sentAtMs = this.#host.clock.nowMs()
     const ticket = (fetch.ticket = inbox.open())
     try {
-      const { group, lost, outcome } = await this.#shards.limited(shard, this.#calls.fetch, {
-        key: groupKey({ topic: ref.topic, name: ref.name, id: reply?.group.id ?? ref.id }),
-        mode: options.mode,
-        settle: reply === undefined ? fetch.settle : [],
-        request,
-        limit: Math.min(options.limit, GROUP_LIMITS.recordsPerDelivery),
-        waitMs: Math.max(0, Math.ceil(fetch.deadlineMs - sentAtMs)),
-        inbox: inbox.id,
-        ticket,
-      })
+      const { group, lost, outcome } = await this.#shards.limited(
+        shard,
+        this.#calls.fetch,
+        {
+          key: groupKey({ topic: ref.topic, name: ref.name, id: reply?.group.id ?? ref.id }),
+          mode: options.mode,
+          settle: reply === undefined ? fetch.settle : [],
+          request,
+          limit: Math.min(options.limit, GROUP_LIMITS.recordsPerDelivery),
+          waitMs: Math.max(0, Math.ceil(fetch.deadlineMs - sentAtMs)),
+          inbox: inbox.id,
+          ticket,
+        },
+        ref,
+      )
       fetch.reply ??= { group, lost }
       if (outcome.kind !== 'waiting') return shifted(outcome, sentAtMs)
       return await inbox.outcome(ticket, outcome.mailbox, options.signal)

@@ -5,19 +5,22 @@ import type { Placements } from '../partition/hosting/group-kind.ts'
 import { json, type Call, type CallContext, type CallEffect } from '../partition/routing/call.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Clock } from '../time/clock.ts'
+import { WorkQueue } from '../limits/work-queue.ts'
 import type { GroupRef } from '../types/consumer-groups.ts'
 import type { GroupId } from '../types/ids.ts'
 import type { PartitionPlacement } from '../types/topic.ts'
-import { CallLimit } from './call-limit.ts'
 import type { ConsumedTopics } from './consumed/consumed-topics.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import type { Coordinators } from './coordinator/coordinators.ts'
-import { groupNotFound, hasCode } from './coordinator/errors.ts'
+import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
 import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 
 /** For all shards together. It is well below the transport's limit, so forwarded produces always find room. */
 const CALLS_MAX = 4_096
+/** For each shard. */
+const QUEUED_MAX = 20_000
+const QUEUED_MS_MAX = 5_000
 
 interface Parts {
   readonly router: Router
@@ -31,7 +34,7 @@ interface Parts {
 /** Finds the shard of a group, and runs calls at its coordinator. It never creates the internal topic. */
 export class ShardRouter {
   readonly #parts: Parts
-  readonly #limits = new Map<GroupId, CallLimit>()
+  readonly #limits = new Map<GroupId, WorkQueue>()
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -70,22 +73,29 @@ export class ShardRouter {
   }
 
   async call<Request, Reply>(ref: GroupRef, call: Call<Request, Reply>, request: Request): Promise<Reply> {
-    return this.limited(await this.shardOf(ref), call, request)
+    return this.limited(await this.shardOf(ref), call, request, ref)
   }
 
-  /** For calls whose number depends on clients. They must not wait for events. */
+  /** For calls whose number depends on clients. They must not wait for events. Calls of different groups take turns. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,
     request: Request,
+    ref?: GroupRef,
   ): Promise<Reply> {
+    const { metadata, clock } = this.#parts
     let limit = this.#limits.get(shard.group)
     if (limit === undefined) {
-      const { metadata, clock } = this.#parts
-      const shardCount = metadata.partition(shard.group)!.topic.partitions.length
-      this.#limits.set(shard.group, (limit = new CallLimit(clock, Math.ceil(CALLS_MAX / shardCount))))
+      const runningMax = Math.ceil(CALLS_MAX / metadata.partition(shard.group)!.topic.partitions.length)
+      const unit = 'places for calls that wait for a coordinator'
+      this.#limits.set(
+        shard.group,
+        (limit = new WorkQueue({ name: 'group-calls', unit, capacity: QUEUED_MAX, runningMax })),
+      )
     }
-    return limit.run(() => this.atShard(shard, call, request))
+    const holder = { group: `${ref?.topic.name}/${ref?.name}`, caller: '', isAdmin: false }
+    const error = () => overloaded('Too many calls are waiting for the coordinator of this group.')
+    return limit.run(holder, () => this.atShard(shard, call, request), { clock, ms: QUEUED_MS_MAX, error })
   }
 
   /** For calls whose number the caller bounds. `waitMs` is how long the call may wait at the coordinator. */

@@ -1,4 +1,3 @@
-import { SynodError } from '../errors.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import { json, type Call } from '../partition/routing/call.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -13,7 +12,6 @@ import type { Metadata } from './metadata/metadata.ts'
 
 const ASK_TIMEOUT_MS = 1_000
 const EXAMPLES_MAX = 10
-const WAITING_MAX = 100
 
 type LedGroup = readonly [group: GroupId, voters: BrokerId[], inSync: BrokerId[]]
 type Claims = ReadonlyMap<GroupId, readonly LedGroup[]>
@@ -35,10 +33,7 @@ export class StopChecks {
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#throttle = new Throttle(parts.clock, {
-      max: WAITING_MAX,
-      error: () => new SynodError('overloaded', `${WAITING_MAX} stop checks are already waiting.`),
-    })
+    this.#throttle = new Throttle(parts.clock)
     this.#call = parts.router.calls.define({
       name: 'led-groups',
       request: json(),
@@ -48,7 +43,6 @@ export class StopChecks {
     })
   }
 
-  /** Errors: 'overloaded'. */
   async check(broker: BrokerId): Promise<StopCheck> {
     const claims = await this.#claims()
     return this.#throttle.run(() => this.#judge(broker, claims))

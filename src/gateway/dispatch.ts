@@ -5,7 +5,7 @@ import { UNKNOWN_CALLER } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
 import { Meter } from '../limits/meter.ts'
 import { withAudit } from './api/audited-endpoint.ts'
-import type { BodyKind, Route } from './api/endpoint.ts'
+import type { Route } from './api/endpoint.ts'
 import { RouteTable } from './api/route-table.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import type { Arrival, Gate } from './gate.ts'
@@ -14,13 +14,15 @@ import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/admission.ts'
+import type { BodyReader } from './server/body-reader.ts'
+import type { ConnectionAccount } from './server/connection-account.ts'
 import { admitAgain, rejectCredentialsInUrl } from './server/caller.ts'
 import { sentToEventSource } from './server/event-stream.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
 import { isChange } from './server/request-audit.ts'
 import { limitRequest } from './server/request-limits.ts'
-import { checkEncoding, parseQuery, type Body, type BodyReader } from './server/request.ts'
+import { checkEncoding, parseQuery } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
 
 export const REQUEST_HEADERS_MAX = 64
@@ -77,10 +79,15 @@ export class Dispatcher {
   }
 
   /** `awaitsContinue`: the client waits for `100 Continue` before it sends the body. Never throws. */
-  dispatch(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
+  dispatch(
+    request: IncomingMessage,
+    response: ServerResponse,
+    account: ConnectionAccount,
+    awaitsContinue: boolean,
+  ): void {
     const requestId = this.newRequestId()
     const [path, search] = splitTarget(request.url ?? '/')
-    const { ports, options, closing, responses, ingests, longRequests, addresses, usage } = this.#gateway
+    const { ports, options, closing, pools, queues, longRequests, addresses, usage } = this.#gateway
     const host = request.headers.host ?? 'localhost'
     const address = addresses.of(request)
     // No spread here: copying objects cost 5% of the leader's CPU time.
@@ -88,8 +95,8 @@ export class Dispatcher {
       ports,
       options,
       closing,
-      responses,
-      ingests,
+      pools,
+      queues,
       longRequests,
       addresses,
       usage,
@@ -103,6 +110,7 @@ export class Dispatcher {
       address,
       peer: addresses.peerOf(request),
       meter: new Meter(usage, UNKNOWN_CALLER, address),
+      account,
       changes: undefined,
       operationId: '',
     }
@@ -136,7 +144,7 @@ export class Dispatcher {
       const methods = this.#table.methods(context.path)
       if (methods.length > 0) {
         // A preflight has no credentials, so every caller is a stranger.
-        await this.#gate.pace()
+        await this.#gate.pace(context)
         setCommonHeaders(response, context)
         return sendOptions(request, response, methods)
       }
@@ -166,34 +174,18 @@ export class Dispatcher {
 
     if (isProduce) parts.admission.check(meter.callerId, Number(request.headers['content-length'] ?? 0))
     const { changeCount } = context.longRequests
-    const body = await this.#readBody(request, response, endpoint.body, awaitsContinue)
+    const body = await this.#bodies.read(request, response, { kind: endpoint.body, meter, awaitsContinue })
     let leave: (() => void) | undefined
     try {
       // A client could send the headers early, and the body after its key was revoked.
       if (context.longRequests.changeCount !== changeCount) admitAgain(context)
-      if (isProduce) {
-        leave = parts.admission.enter(meter.callerId, body.bytes.length)
-        meter.pay('produceBytesPerSecond', body.bytes.length)
-      }
+      if (isProduce) leave = parts.admission.enter(meter.callerId, body.bytes.length)
       if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
       await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })
     } finally {
       leave?.()
-      body.release()
+      body.claim.release()
     }
-  }
-
-  #readBody(
-    request: IncomingMessage,
-    response: ServerResponse,
-    kind: BodyKind,
-    awaitsContinue: boolean,
-  ): Promise<Body> {
-    const { recordBytesMax, requestBytesMax, adminBytesMax } = this.#gateway.options
-    const bodyBytesMax = kind === 'admin' ? adminBytesMax : requestBytesMax
-    const bytesMax = kind === 'record' ? Math.min(recordBytesMax, bodyBytesMax) : bodyBytesMax
-    const code = kind === 'record' ? 'record-too-large' : 'batch-too-large'
-    return this.#bodies.read(request, response, { bytesMax, code, awaitsContinue })
   }
 
   /** Sends the problem, unless the client has disconnected or the response has started. */

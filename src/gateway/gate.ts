@@ -3,8 +3,9 @@ import type { IncomingMessage } from 'node:http'
 import { isStranger, UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
 import { Refusal, type Target } from '../access/requirements.ts'
 import { SynodError } from '../errors.ts'
+import { FairQueue } from '../limits/fair-queue.ts'
 import type { Meter } from '../limits/meter.ts'
-import { FairScheduler } from './follow/fair-scheduler.ts'
+import { networkOf } from '../types/holder.ts'
 import type { Problem } from './problem.ts'
 import { admit, withCredentialsHint, type AccessRule } from './server/caller.ts'
 import type { RequestContext } from './server/context.ts'
@@ -15,11 +16,13 @@ import { ClientGone } from './server/request.ts'
 
 /** About a millisecond of work. */
 const STRANGERS_PER_ITERATION = 4
+/** The paths of probes end like this. */
+const PROBE = /^\/[a-z]+z$/
 
 /** An HTTP request or a WebSocket handshake, while its caller is being checked. */
 export interface Arrival extends Pick<
   RequestContext,
-  'ports' | 'options' | 'requestId' | 'path' | 'host' | 'address' | 'peer' | 'meter'
+  'ports' | 'options' | 'requestId' | 'path' | 'host' | 'address' | 'peer' | 'meter' | 'account'
 > {
   principal: Principal
   changes: Map<string, unknown> | undefined
@@ -49,13 +52,9 @@ export interface Rejection {
 
 /** Admits and rejects callers in the same way for HTTP requests and WebSocket handshakes. */
 export class Gate {
-  readonly #strangers = new FairScheduler(STRANGERS_PER_ITERATION)
-  readonly #waitingMax: number
-
-  /** Beyond `waitingMax` strangers, responses leave at once, because pipelined requests could otherwise fill the memory. */
-  constructor(waitingMax: number) {
-    this.#waitingMax = waitingMax
-  }
+  /** Bounded by the pools of connections and pipelined requests. */
+  readonly #strangers = new FairQueue<() => void>()
+  #turnsLeft = STRANGERS_PER_ITERATION
 
   /**
    * Identifies the caller, checks its rights and limits, and sets `arrival.principal`. Returns a promise only if it has to
@@ -64,7 +63,7 @@ export class Gate {
   admit(request: IncomingMessage, arrival: Arrival, terms: Terms): Promise<void> | undefined {
     // Otherwise a client could hide its address from the audit log and the limits by resetting the connection.
     if (arrival.peer === '') throw new ClientGone('The client went away before its request began.')
-    const found = admit(arrival.ports, request, terms.rule, terms.target)
+    const found = admit(arrival, request, terms.rule, terms.target)
     if (found instanceof Promise) return found.then((principal) => this.#enter(principal, arrival, terms))
     return this.#enter(found, arrival, terms)
   }
@@ -74,7 +73,7 @@ export class Gate {
     const { error, isIdempotent, send, abort } = rejection
     const limited = chargeRefusal(arrival, error)
     // Limits cannot stop a caller that ignores them.
-    await this.pace(isLimited(error) ? UNKNOWN_CALLER : arrival.principal)
+    await this.pace(isLimited(error) ? { ...arrival, principal: UNKNOWN_CALLER } : arrival)
     reportSafely(arrival, abort, () => {
       auditError(arrival, arrival.operationId, error)
       if (error instanceof ClientGone) return
@@ -86,21 +85,43 @@ export class Gate {
   /**
    * Spreads the responses to strangers over event loop iterations. Limits cannot stop these callers, and a thousand of them
    * would otherwise make each iteration so long that other clients' writes time out. `admit` and `reject` call it. Call it
-   * before any other response, and wait for the promise if there is one.
+   * before any other response, and wait for the promise if there is one. Addresses take turns, and so do the probes and
+   * the other requests of an address, because a proxy sends both.
    */
-  pace(principal = UNKNOWN_CALLER): Promise<void> | undefined {
-    const mustQueue = isStranger(principal) && this.#strangers.waitingCount < this.#waitingMax
-    return mustQueue ? this.#strangers.enter(1) : undefined
+  pace({
+    principal,
+    address,
+    path,
+  }: Pick<Arrival, 'principal' | 'address' | 'path'>): Promise<void> | undefined {
+    if (!isStranger(principal)) return undefined
+    if (this.#turnsLeft === 0) {
+      const caller = `${networkOf(address)} ${PROBE.test(path)}`
+      return new Promise((resolve) => this.#strangers.add(caller, resolve))
+    }
+    this.#useTurn()
+    return undefined
+  }
+
+  #useTurn(): void {
+    if (this.#turnsLeft-- < STRANGERS_PER_ITERATION) return
+    setImmediate(() => {
+      this.#turnsLeft = STRANGERS_PER_ITERATION
+      while (this.#turnsLeft > 0 && this.#strangers.size > 0) {
+        this.#useTurn()
+        this.#strangers.shift()!()
+      }
+    })
   }
 
   #enter(principal: Principal, arrival: Arrival, { rule, limit, audit }: Terms): Promise<void> | undefined {
     arrival.principal = arrival.meter.principal = principal
+    arrival.account.identify(arrival.meter.holder)
     limit(arrival.meter)
     if (audit === 'change') arrival.changes = new Map()
     else if (audit === 'secret-use') auditSecretUse(arrival, arrival.operationId)
     // Documents are free, because anyone can have them without credentials, but then at the pace of a stranger.
     const isFree = rule === 'public' && principal.limits.requestsPerSecond !== undefined
-    return this.pace(isFree ? UNKNOWN_CALLER : principal)
+    return this.pace(isFree ? { ...arrival, principal: UNKNOWN_CALLER } : arrival)
   }
 }
 

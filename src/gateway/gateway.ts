@@ -1,13 +1,10 @@
 import { setMaxListeners } from 'node:events'
-import {
-  createServer,
-  type IncomingMessage,
-  type Server,
-  type ServerOptions,
-  type ServerResponse,
-} from 'node:http'
-import type { Duplex } from 'node:stream'
+import { createServer, type IncomingMessage, type Server } from 'node:http'
+import type { Socket } from 'node:net'
 
+import { UNKNOWN_CALLER } from '../access/principal.ts'
+import type { Pool } from '../limits/pool.ts'
+import { requestClass } from '../listener/http-server.ts'
 import { Listener } from '../listener/listener.ts'
 import { UsageTable } from '../limits/usage.ts'
 import { SYSTEM_CLOCK } from '../time/clock.ts'
@@ -16,68 +13,55 @@ import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { Gate } from './gate.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
-import { isGroupPath } from './problem.ts'
-import { ByteBudget } from './server/byte-budget.ts'
+import { BodyReader } from './server/body-reader.ts'
 import { ClientAddresses } from './server/client-address.ts'
 import type { GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
 import {
   ConnectionTracker,
   handleConnectionError,
-  withdrawUpgrade,
+  AccountedResponse,
   type ConnectionErrorParts,
 } from './server/http-connection.ts'
 import { refusePlaintext } from './server/plaintext.ts'
 import { LongRequests } from './server/long-requests.ts'
-import { BodyReader } from './server/request.ts'
+import { createPools, createQueues, type Pools } from './server/pools.ts'
+import { hasBody } from './server/request.ts'
 import { UpgradeHandler } from './ws/subscribe.ts'
 
 export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
 
 /** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
-/** The minimum interval between warnings about dropped connections. */
-const DROP_WARNING_MS = 60_000
 
-/** Newer Node versions ask which upgrades to accept. Older ones need `withdrawUpgrade`. */
-interface UpgradeChoice {
-  readonly shouldUpgradeCallback: (request: IncomingMessage) => boolean
-}
-
-function isWebSocketUpgrade(request: IncomingMessage): boolean {
-  return request.headers.upgrade?.toLowerCase() === 'websocket'
-}
+const PRODUCE_PATH = /\/v1\/topics\/[^/?]*\/(?:records|batches)(?:\?|$)/
 
 /** The broker's public server for HTTP and WebSocket. */
 export class Gateway {
   readonly usage = new UsageTable(SYSTEM_CLOCK)
   readonly #options: GatewayOptions
   readonly #closing = new AbortController()
-  readonly #budget: ByteBudget
-  readonly #ingests: ByteBudget
+  readonly #pools: Pools
+  readonly #queues = createQueues()
   readonly #bodies: BodyReader
   readonly #dispatcher: Dispatcher
   readonly #connections: ConnectionTracker
-  readonly #unfinished: ByteBudget
   readonly #longRequests: LongRequests
   readonly #server: Server
   readonly #listener: Listener
   readonly #subscribe: UpgradeHandler
   readonly #sweep: NodeJS.Timeout
-  #warnedAtMs = -Infinity
 
   constructor(ports: Ports, settings: GatewaySettings) {
     const options = { ...DEFAULT_GATEWAY_OPTIONS, ...settings }
     this.#options = options
     // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#closing.signal)
-    this.#connections = new ConnectionTracker(options.responseStallMs)
-    this.#budget = new ByteBudget(options.inFlightBytesMax)
-    this.#bodies = new BodyReader(options, this.#budget, () => performance.now())
-    const responses = new ByteBudget(options.responseBytesMax)
-    this.#ingests = new ByteBudget(options.ingestBytesMax)
-    const ingests = this.#ingests
-    this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
+    const pools = (this.#pools = createPools(options))
+    this.#connections = new ConnectionTracker(options.responseStallMs, pools, (socket) =>
+      this.#listener.placeOf(socket),
+    )
+    this.#bodies = new BodyReader(options, pools.bodies)
     const longRequests = (this.#longRequests = new LongRequests(ports))
     const closing = this.#closing.signal
     const callers = {
@@ -85,14 +69,16 @@ export class Gateway {
       addresses: new ClientAddresses(options.trustedProxies),
       usage: this.usage,
     }
-    const context: GatewayContext = { ports, options, closing, responses, ingests, ...callers }
+    const context: GatewayContext = { ports, options, closing, pools, queues: this.#queues, ...callers }
     const origins = new OriginGuard(context)
-    const gate = new Gate(options.connectionsMax)
+    const gate = new Gate()
+    const pace = ({ remoteAddress: address = '' }: Socket) =>
+      gate.pace({ principal: UNKNOWN_CALLER, address, path: '' })
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins, gate)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
     const broker = String(ports.cluster.broker)
     const produce = this.#dispatcher.produceParts
-    const sessions = { gateway: context, produce, budget: this.#budget, unfinished: this.#unfinished }
+    const sessions = { gateway: context, produce }
     this.#subscribe = new UpgradeHandler({ sessions, origins, gate, newRequestId })
     this.#server = this.#createServer({
       connections: this.#connections,
@@ -100,17 +86,19 @@ export class Gateway {
       broker,
       options,
       newRequestId,
-      pace: () => gate.pace(),
+      pace,
     })
     this.#listener = new Listener({
+      name: 'public',
       http: this.#server,
-      tls: options.tls,
       connectionsMax: options.connectionsMax,
-      refusePlaintext: (request, response) =>
-        void Promise.resolve(gate.pace()).then(() =>
-          refusePlaintext(request, response, { requestId: newRequestId(), broker }),
-        ),
-      onDrop: () => this.#warnDropped(),
+      front: options.tls && {
+        tls: options.tls,
+        refusePlaintext: (request, response) =>
+          void Promise.resolve(pace(request.socket)).then(() =>
+            refusePlaintext(request, response, { requestId: newRequestId(), broker }),
+          ),
+      },
       onError: (error) => options.log.error({ error }, 'The public listener failed'),
     })
     this.#sweep = setInterval(() => {
@@ -129,13 +117,23 @@ export class Gateway {
 
   /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
   get inFlightBytes(): number {
-    return this.#budget.takenBytes + this.#ingests.takenBytes + this.#unfinished.takenBytes
+    const { bodies, ingests, frames } = this.#pools
+    return bodies.used + ingests.used + frames.used
+  }
+
+  get pools(): Pool[] {
+    return [
+      this.#listener.connections,
+      ...Object.values(this.#pools),
+      ...Object.values(this.#queues).map(({ places }) => places),
+    ]
   }
 
   #createServer(errorParts: ConnectionErrorParts): Server {
     const options = this.#options
-    const settings: ServerOptions & UpgradeChoice = {
-      shouldUpgradeCallback: isWebSocketUpgrade,
+    const server = createServer({
+      IncomingMessage: requestClass((request) => this.#takesUpgrade(request)),
+      ServerResponse: AccountedResponse,
       headersTimeout: options.headersTimeoutMs,
       // Twice Node's default, so that the longest JWT fits.
       maxHeaderSize: 32 * 1024,
@@ -145,8 +143,7 @@ export class Gateway {
       keepAliveTimeout: options.keepAliveMs,
       // Node would send an empty 400. The dispatcher sends a problem document.
       requireHostHeader: false,
-    }
-    const server = createServer(settings)
+    })
     // A client may half-close after its last request and still expect the response. Node has no public option for this.
     Object.assign(server, { httpAllowHalfOpen: true })
     server.maxHeadersCount = REQUEST_HEADERS_MAX
@@ -156,39 +153,37 @@ export class Gateway {
     // Other expectations may be ignored (RFC 9110, 10.1.1).
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
     server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
-    server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-      if (this.#connections.isBroken(socket)) socket.destroy()
-      else if (isWebSocketUpgrade(request)) {
-        // HTTP errors must no longer be written to this socket.
-        this.#connections.markBroken(socket)
-        void this.#subscribe.upgrade(request, socket, head)
-      } else withdrawUpgrade(server, request, socket, head)
+    server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+      // Marking the socket keeps HTTP errors from being written to it.
+      if (socket.destroyed || !this.#connections.markBroken(socket)) socket.destroy()
+      else void this.#subscribe.upgrade(request, this.#connections.accountOf(socket), head)
     })
     return server
   }
 
-  /** Node silently drops connections above the limit, so only the log shows them. */
-  #warnDropped(): void {
-    const now = performance.now()
-    if (now - this.#warnedAtMs < DROP_WARNING_MS) return
-    this.#warnedAtMs = now
-    const { connectionsMax, log } = this.#options
-    log.warn({ connectionsMax }, 'The connection limit is reached. New connections are closed immediately.')
+  /** A WebSocket needs the socket to itself, so a handshake behind a pending response or with a body is served as plain HTTP. */
+  #takesUpgrade(request: IncomingMessage): boolean {
+    return (
+      request.headers.upgrade?.toLowerCase() === 'websocket' &&
+      !hasBody(request) &&
+      this.#connections.pendingOn(request.socket).length === 0
+    )
   }
 
-  #take(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
-    // Discard the body: a client that reads only after sending everything would otherwise miss the error.
-    if (this.#connections.isBroken(request.socket)) return void request.resume()
-    const dispatch = (): void => this.#dispatcher.dispatch(request, response, awaitsContinue)
+  #take(request: IncomingMessage, response: AccountedResponse, awaitsContinue: boolean): void {
+    const { socket } = request
+    if (this.#connections.isBroken(socket)) return this.#connections.ignore(request)
     const earlier = this.#connections.begin(request, response)
+    const dispatch = (): void => {
+      const isRejected = this.#connections.isBroken(socket) && !request.complete
+      if (!socket.destroyed && !isRejected)
+        this.#dispatcher.dispatch(request, response, this.#connections.accountOf(socket), awaitsContinue)
+    }
     // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
     // that a connection buffers only one.
-    if (earlier === undefined || (request.method === 'POST' && !isGroupPath(request.url ?? '')))
-      return dispatch()
-    void earlier.then(() => {
-      const isRejected = this.#connections.isBroken(request.socket) && !request.complete
-      if (!request.socket.destroyed && !isRejected) dispatch()
-    })
+    if (earlier === undefined || (request.method === 'POST' && PRODUCE_PATH.test(request.url ?? '')))
+      dispatch()
+    else earlier.once('close', dispatch)
   }
 
   /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */

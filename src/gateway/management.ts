@@ -1,6 +1,7 @@
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Pool } from '../limits/pool.ts'
+import { createSingleRequestServer } from '../listener/http-server.ts'
+import { Listener } from '../listener/listener.ts'
 import type { Health } from '../types/status.ts'
 import { isProbePath, probeResponse } from './admin/probes.ts'
 import type { GatewayOptions } from './options.ts'
@@ -19,6 +20,7 @@ const NO_NAMES = { allowed: [], publicUrl: undefined }
 export class ManagementServer {
   readonly #options: ManagementOptions
   readonly #server: Server
+  readonly #listener: Listener
 
   constructor(options: ManagementOptions) {
     this.#options = options
@@ -27,31 +29,39 @@ export class ManagementServer {
       requestTimeout: TIMEOUT_MS,
       connectionsCheckingInterval: 1_000,
     }
-    this.#server = createServer(timeouts, (request, response) => {
+    this.#server = createSingleRequestServer(timeouts, (request, response) => {
       this.#respond(request, response).catch((error: unknown) => {
         options.log.error({ error }, 'A request on the management port failed.')
         response.destroy()
       })
     })
-    this.#server.maxConnections = CONNECTIONS_MAX
+    this.#listener = new Listener({
+      name: 'management',
+      http: this.#server,
+      front: undefined,
+      connectionsMax: CONNECTIONS_MAX,
+      onError: (error) => options.log.error({ error }, 'The management listener failed.'),
+    })
+  }
+
+  get connections(): Pool {
+    return this.#listener.connections
   }
 
   /** Returns the port. Rejects with socket errors such as EADDRINUSE. */
   async listen(host: string, port: number): Promise<number> {
-    await once(this.#server.listen(port, host), 'listening')
-    this.#server.on('error', (error) => this.#options.log.error({ error }, 'The management listener failed.'))
-    return (this.#server.address() as AddressInfo).port
+    await this.#listener.listen({ host, port })
+    return this.#listener.port
   }
 
   close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
+    const closed = this.#listener.close()
     this.#server.closeAllConnections()
     return closed
   }
 
   async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, url = '' } = request
-    // One request per connection, so that idle clients cannot take the place of a probe.
     const send = (status: number, type: string, body: string): void =>
       void response
         .writeHead(status, {
@@ -59,7 +69,6 @@ export class ManagementServer {
           'Cache-Control': 'no-store',
           'X-Content-Type-Options': 'nosniff',
           'Cross-Origin-Resource-Policy': 'same-origin',
-          Connection: 'close',
         })
         .end(body)
     const reject = (status: number, title: string, detail: string, hint: string): void =>

@@ -40,7 +40,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   requestBytesMax: 4 * MIB,
   /** The body of an admin request. */
   adminBytesMax: 64 * 1024,
-  /** All request bodies in memory. Further requests get 'overloaded'. */
+  /** All request bodies in memory. */
   inFlightBytesMax: 64 * MIB,
   /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
   storingBytesMax: 16 * MIB,
@@ -50,8 +50,14 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   ingestBytesMax: 64 * MIB,
   /** A chunked ingest that sends no record for this long gets the response headers early. */
   ingestSilenceMs: 1_000,
-  /** All pages and records that were read but not yet sent. Further reads get 'overloaded'. */
+  /** All pages and records that were read but not yet sent. */
   responseBytesMax: 64 * MIB,
+  /** All records and other bytes that wait for clients of streams, subscriptions and documents. */
+  backlogBytesMax: 128 * MIB,
+  /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
+  followedPartitionsMax: 87_381,
+  /** All requests that have arrived behind another one on their connection, and have no response yet. */
+  pipelinedRequestsMax: 16_384,
   /** Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,
@@ -70,11 +76,9 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   lingerBytesMax: 16 * MIB,
   /** One client frame of a WebSocket session. Must be large enough for a full batch. */
   sessionFrameBytesMax: 5 * MIB,
-  /** All partly received session frames, not counting the first 64 KiB of each. */
+  /** All partly received WebSocket messages. */
   sessionUnfinishedBytesMax: 64 * MIB,
-  /** Open WebSocket subscriptions and sessions, including handshakes. Further ones get 503. */
-  subscribersMax: 20_000,
-  /** Sessions that have yet to send their `auth` frame. Further ones get 503. */
+  /** Sessions that have yet to send their `auth` frame. */
   unauthenticatedSessionsMax: 1_000,
   stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
 }

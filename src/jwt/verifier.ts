@@ -2,6 +2,8 @@ import { hash } from 'node:crypto'
 import type { Issuer, JwtIssuer, Jwts, KeyStatus, PublicJwk } from '../access/issuers.ts'
 import type { Claims, JwtIdentity } from '../access/statement.ts'
 import { SynodError } from '../errors.ts'
+import { WorkQueue } from '../limits/work-queue.ts'
+import { strangerAt } from '../types/holder.ts'
 import { isStillValid, readingOf, statementOf } from './claims.ts'
 import { IssuerKeys, sourceOf, type IssuerKeysOptions } from './issuer-keys.ts'
 import { fingerprintOf } from './public-keys.ts'
@@ -17,7 +19,7 @@ import {
 
 /** Verifications run in Node's pool of four threads, which also syncs the journal. */
 const VERIFYING_MAX = 2
-const PENDING_MAX = 1_000
+const WAITING_MAX = 1_000
 const CACHE_MAX = { count: 10_000, bytes: 16 * 1024 * 1024 }
 
 export interface VerifierOptions extends IssuerKeysOptions {
@@ -32,6 +34,12 @@ interface Known {
 
 /** Verifies JWTs against the issuers in the metadata, and caches the verified ones. */
 export class JwtVerifier implements Jwts {
+  readonly checks = new WorkQueue({
+    name: 'credential-checks',
+    unit: 'places for JWTs that wait to be verified',
+    capacity: WAITING_MAX,
+    runningMax: VERIFYING_MAX,
+  })
   readonly #options: VerifierOptions
   #issuers: readonly Issuer[] = []
   /** By name. Each issuer has its own keys, so one can never sign for another. */
@@ -40,8 +48,6 @@ export class JwtVerifier implements Jwts {
   readonly #cache = new Map<string, { readonly identity: JwtIdentity; readonly bytes: number }>()
   #cachedBytes = 0
   readonly #pending = new Map<string, Promise<JwtIdentity>>()
-  readonly #queue: (() => void)[] = []
-  #verifyingCount = 0
   #isStopped = false
 
   constructor(options: VerifierOptions) {
@@ -79,15 +85,13 @@ export class JwtVerifier implements Jwts {
     return issuer.algorithms.some((each) => each === proof.algorithm) && isStillValid(proof, issuer)
   }
 
-  verify(text: string): JwtIdentity | Promise<JwtIdentity> {
+  verify(text: string, address: string): JwtIdentity | Promise<JwtIdentity> {
     const digest = hash('sha256', text, 'base64url')
     const found = this.#cached(digest) ?? this.#pending.get(digest)
     if (found !== undefined) return found
     const signed = readSigned(text)
     const known = this.#choose(readObject(signed.payload), signed)
-    if (this.#pending.size >= PENDING_MAX)
-      throw new SynodError('overloaded', 'Too many new JWTs are waiting to be verified.')
-    const pending = this.#verify(signed, known)
+    const pending = this.#verify(signed, known, address)
       .then((identity) => this.#remember(digest, identity, text.length))
       .finally(() => this.#pending.delete(digest))
     this.#pending.set(digest, pending)
@@ -112,14 +116,14 @@ export class JwtVerifier implements Jwts {
     throw rejected(`has the algorithm '${algorithm}'`, 'The `algorithms` of its issuer do not include it.')
   }
 
-  async #verify(signed: Signed, { issuer, keys }: Known): Promise<JwtIdentity> {
+  async #verify(signed: Signed, { issuer, keys }: Known, address: string): Promise<JwtIdentity> {
     let tried = keys.current
-    let signer = await this.#signerOf(signed, tried)
+    let signer = await this.#signerOf(signed, tried, address)
     // The issuer may have a new key. A fetch that is already running may be too early for it, so another can follow.
     for (const update of [() => keys.fetching, () => keys.refresh()]) {
       if (signer !== undefined) break
       await update()
-      if (keys.current !== tried) signer = await this.#signerOf(signed, (tried = keys.current))
+      if (keys.current !== tried) signer = await this.#signerOf(signed, (tried = keys.current), address)
     }
     if (signer === undefined) throw unverified(signed, keys)
     // Parsed again, because forged claims can take twenty times their size in memory while they wait.
@@ -138,17 +142,13 @@ export class JwtVerifier implements Jwts {
     return { kind: 'jwt', issuerName: issuer.name, ...statementOf(claims, issuer, nowMs), proof }
   }
 
-  async #signerOf(signed: Signed, keys: readonly PublicJwk[]): Promise<PublicJwk | undefined> {
+  async #signerOf(
+    signed: Signed,
+    keys: readonly PublicJwk[],
+    address: string,
+  ): Promise<PublicJwk | undefined> {
     if (candidatesFor(signed, keys).length === 0) return undefined
-    if (this.#verifyingCount < VERIFYING_MAX) this.#verifyingCount++
-    else await new Promise<void>((resolve) => this.#queue.push(resolve))
-    try {
-      return await signerOf(signed, keys)
-    } finally {
-      const next = this.#queue.shift()
-      if (next === undefined) this.#verifyingCount--
-      else next()
-    }
+    return this.checks.run(strangerAt(address), () => signerOf(signed, keys))
   }
 
   /** The cache only saves the verification of the signature. `Authenticator.resolve` checks expiry and rules. */

@@ -1,6 +1,6 @@
-import { ANONYMOUS, type Principal } from '../access/principal.ts'
+import { ANONYMOUS, holderOf, type Principal } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
-import { networkOf, strangerAt, type Holder } from '../types/holder.ts'
+import { networkOf, type Holder } from '../types/holder.ts'
 import { sleep } from '../time/clock.ts'
 import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
 
@@ -46,12 +46,7 @@ export class Meter {
 
   /** To whom pools charge this request or connection. */
   get holder(): Holder {
-    const { id, identity, issuer, grants } = this.principal
-    if (id === ANONYMOUS) return strangerAt(this.#address)
-    const isAdmin = grants.includes('admin')
-    if (issuer !== undefined) return { group: `issuer:${issuer.name}`, caller: id, isAdmin }
-    const subject = identity.kind === 'token' ? identity.subject : undefined
-    return { group: id, caller: subject ?? networkOf(this.#address), isAdmin }
+    return holderOf(this.principal, this.#address)
   }
 
   /** Errors: 'rate-limited' if the bucket is empty. */

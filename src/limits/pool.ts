@@ -25,6 +25,8 @@ export interface PoolOptions {
 
 /** What one request, connection or message holds of a pool. */
 export interface Claim {
+  readonly pool: Pool
+  readonly holder: Holder
   readonly amount: number
   /** Returns false, and takes nothing, if the holder may not have more. It may evict other claims first. */
   take(amount: number): boolean
@@ -220,7 +222,7 @@ function largest<Found extends Account<unknown>>(
 }
 
 class PoolClaim implements Claim {
-  readonly #pool: Pool
+  readonly pool: Pool
   holder: Holder
   onEvicted: ((error: SynodError) => void) | undefined
   amount = 0
@@ -228,7 +230,7 @@ class PoolClaim implements Claim {
   isListed = false
 
   constructor(pool: Pool, holder: Holder, onEvicted: ((error: SynodError) => void) | undefined) {
-    this.#pool = pool
+    this.pool = pool
     this.holder = holder
     this.onEvicted = onEvicted
   }
@@ -236,13 +238,13 @@ class PoolClaim implements Claim {
   take(amount: number): boolean {
     invariant(amount >= 0, 'A claim takes no negative amount.')
     if (amount === 0) return true
-    if (!this.#pool.makeRoom(this, amount)) return false
-    this.#pool.book(this, amount)
+    if (!this.pool.makeRoom(this, amount)) return false
+    this.pool.book(this, amount)
     return true
   }
 
   give(amount: number): void {
-    if (amount > 0 && this.amount > 0) this.#pool.book(this, -Math.min(amount, this.amount))
+    if (amount > 0 && this.amount > 0) this.pool.book(this, -Math.min(amount, this.amount))
   }
 
   release(): void {
@@ -251,12 +253,12 @@ class PoolClaim implements Claim {
 
   pin(): void {
     this.onEvicted = undefined
-    if (this.isListed) this.#pool.book(this, 0)
+    if (this.isListed) this.pool.book(this, 0)
   }
 
   unpin(onEvicted: (error: SynodError) => void): void {
     this.onEvicted = onEvicted
-    if (this.amount > 0) this.#pool.book(this, 0)
+    if (this.amount > 0) this.pool.book(this, 0)
   }
 
   moveTo(holder: Holder): void {
@@ -264,7 +266,7 @@ class PoolClaim implements Claim {
     if (holder.caller === this.holder.caller && holder.group === this.holder.group) return
     this.release()
     this.holder = holder
-    if (!this.take(amount)) this.onEvicted?.(this.#pool.overloaded())
+    if (!this.take(amount)) this.onEvicted?.(this.pool.overloaded())
   }
 
   evict(error: SynodError): void {

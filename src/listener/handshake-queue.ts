@@ -1,3 +1,5 @@
+import { FairQueue } from '../limits/fair-queue.ts'
+
 export const HANDSHAKE_LIMITS = {
   /** A client can postpone the costly part of its handshake, so this many can become due at the same moment. */
   runningMax: 200,
@@ -29,6 +31,8 @@ export class HandshakeQueue<Connection> {
   readonly #waiting = new Map<Connection, number>()
   readonly #running = new Map<Connection, number>()
   readonly #finishing = new Map<Connection, number>()
+  /** The order in which the waiting connections start. */
+  readonly #turns = new FairQueue<Connection>()
   #isScheduled = false
   #timer: NodeJS.Timeout | undefined
 
@@ -36,13 +40,15 @@ export class HandshakeQueue<Connection> {
     this.#options = options
   }
 
-  add(connection: Connection): void {
+  add(connection: Connection, caller: string): void {
+    this.#turns.add(caller, connection)
     this.#waiting.set(connection, performance.now())
     this.#schedule()
   }
 
   /** Call it when a handshake has completed or a connection has closed. Returns false for an unknown connection. */
   remove(connection: Connection): boolean {
+    this.#turns.delete(connection)
     const isKnown = [this.#running, this.#finishing, this.#waiting].some((each) => each.delete(connection))
     if (isKnown) this.#schedule()
     return isKnown
@@ -63,8 +69,9 @@ export class HandshakeQueue<Connection> {
     this.#dropOlder(this.#waiting, waitMsMax)
     this.#dropOlder(this.#running, timeoutMs)
     this.#dropOlder(this.#finishing, timeoutMs)
-    const [next] = this.#waiting.keys()
-    if (next !== undefined && this.#makeRoom()) {
+    const isAnyWaiting = this.#waiting.size > 0
+    if (isAnyWaiting && this.#makeRoom()) {
+      const next = this.#turns.shift()!
       this.#waiting.delete(next)
       this.#running.set(next, performance.now())
       this.#options.start(next)
@@ -72,10 +79,7 @@ export class HandshakeQueue<Connection> {
     }
     const [runningAtMs = Infinity] = this.#running.values()
     const [finishingAtMs = Infinity] = this.#finishing.values()
-    const dueAtMs = Math.min(
-      runningAtMs + (next === undefined ? timeoutMs : graceMs),
-      finishingAtMs + timeoutMs,
-    )
+    const dueAtMs = Math.min(runningAtMs + (isAnyWaiting ? graceMs : timeoutMs), finishingAtMs + timeoutMs)
     if (dueAtMs < Infinity)
       this.#timer = setTimeout(() => this.#schedule(), Math.max(1, dueAtMs - performance.now())).unref()
   }
@@ -97,6 +101,7 @@ export class HandshakeQueue<Connection> {
     for (const [connection, sinceMs] of connections) {
       if (performance.now() - sinceMs < ageMs) return
       connections.delete(connection)
+      this.#turns.delete(connection)
       this.#options.drop(connection)
     }
   }

@@ -1,16 +1,20 @@
 import type { Server as HttpServer } from 'node:http'
 import { createServer, type Server, type Socket } from 'node:net'
+import { Pool, type Claim } from '../limits/pool.ts'
+import { plainAddress, strangerAt } from '../types/holder.ts'
 import { invariant } from '../types/invariant.ts'
-import { TlsFront, type ListenerTls, type TlsFrontOptions } from './tls-front.ts'
+import { rawSocketOf } from './raw-socket.ts'
+import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
-export interface ListenerOptions extends Omit<TlsFrontOptions, 'tls' | 'serve'> {
+export interface ListenerOptions {
+  /** For metrics and logs. */
+  readonly name: 'public' | 'internal' | 'management'
   /** Serves the plain and the decrypted connections. It must not listen itself. */
   readonly http: HttpServer
-  readonly tls: ListenerTls | undefined
+  /** Undefined for plain HTTP. */
+  readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
   /** Includes connections that are still in their handshake. */
   readonly connectionsMax: number
-  /** A connection above the limit was closed. */
-  onDrop(): void
   /** Accepting a connection failed. The listener continues. */
   onError(error: Error): void
 }
@@ -21,22 +25,42 @@ const BACKLOG = 1_024
 
 /** One port of a broker, with or without TLS. */
 export class Listener {
+  readonly connections: Pool
   readonly #options: ListenerOptions
   readonly #tcp: Server
   readonly #front: TlsFront | undefined
+  readonly #places = new WeakMap<Socket, Claim>()
 
   constructor(options: ListenerOptions) {
-    const { http, tls } = options
+    const { name, http, front, connectionsMax: capacity } = options
     const serve = (socket: Socket): void => void http.emit('connection', socket)
-    const front = tls === undefined ? undefined : new TlsFront({ ...options, tls, serve })
     this.#options = options
-    this.#front = front
+    this.#front = front === undefined ? undefined : new TlsFront({ ...front, serve })
+    this.connections = new Pool({
+      name: `${name}-connections`,
+      unit: 'connections',
+      capacity,
+      loser: 'oldest',
+    })
     this.#tcp = createServer(
       { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS },
-      front === undefined ? serve : (socket) => front.accept(socket),
+      (socket) => {
+        const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
+        const place = this.connections.claim(holder, () => socket.destroy())
+        if (!place.take(1)) return void socket.destroy()
+        this.#places.set(socket, place)
+        socket.once('close', () => place.release())
+        if (this.#front === undefined) serve(socket)
+        else this.#front.accept(socket, holder.caller)
+      },
     )
-    this.#tcp.maxConnections = options.connectionsMax
-    this.#tcp.on('drop', () => options.onDrop())
+  }
+
+  /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */
+  placeOf(socket: Socket): Claim {
+    const place = this.#places.get(rawSocketOf(socket))
+    invariant(place !== undefined, 'The listener has accepted the connection.')
+    return place
   }
 
   get port(): number {

@@ -1,10 +1,11 @@
-import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
 import { invariant } from '../types/invariant.ts'
 import type { Certificates } from './certificates.ts'
 import { HANDSHAKE_LIMITS, HandshakeQueue, type HandshakeLimits } from './handshake-queue.ts'
+import { createSingleRequestServer } from './http-server.ts'
 import { rawSocketOf } from './raw-socket.ts'
 import { listenWithSecret } from './secret-tls.ts'
 import { createTlsServer } from './tls-options.ts'
@@ -65,13 +66,13 @@ export class TlsFront {
         socket.destroy()
       },
     })
-    this.#refusing = createHttpServer({ requireHostHeader: false }, (request, response) => {
-      response.shouldKeepAlive = false
-      options.refusePlaintext(request, response)
-    })
+    this.#refusing = createSingleRequestServer({ requireHostHeader: false }, (request, response) =>
+      options.refusePlaintext(request, response),
+    )
   }
 
-  accept(socket: Socket): void {
+  /** Connections of different `caller`s take turns with their handshakes. */
+  accept(socket: Socket, caller: string): void {
     const { tls } = this.#options
     const deadline = setTimeout(() => socket.destroy(), this.#limits.timeoutMs)
     this.#held.add(socket)
@@ -87,7 +88,7 @@ export class TlsFront {
       socket.pause().unshift(first)
       if (first[0] === HANDSHAKE_RECORD) {
         clearTimeout(deadline)
-        return this.#queue.add(socket)
+        return this.#queue.add(socket, caller)
       }
       tls.onHandshake('plaintext')
       if (tls.allowsPlaintext) {

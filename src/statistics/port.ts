@@ -4,9 +4,8 @@ import type { Topic } from '../types/topic.ts'
 
 /** Measurements of the whole cluster. No call fails because a broker is down: the result says what is missing. */
 export interface Statistics {
-  /** In the order of `topics`. It asks each broker once, however many there are. Errors: 'overloaded'. */
+  /** In the order of `topics`. It asks each broker once, however many there are. */
   topics(topics: readonly Topic[]): Promise<readonly TopicStats[]>
-  /** Errors: 'overloaded'. */
   rates(topics: readonly Topic[], query: RatesQuery): Promise<Rates>
   histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
   /** Contains the brokers that responded. */

@@ -1,4 +1,3 @@
-import { SynodError } from '../errors.ts'
 import { Partition } from '../partition/log/partition.ts'
 import { intervalAt } from '../partition/log/rate-history.ts'
 import { json } from '../partition/routing/call.ts'
@@ -12,14 +11,9 @@ import { RateReader } from './rates.ts'
 import type { Sources } from './sources.ts'
 import { Survey, topicStats } from './survey.ts'
 
-const WAITING_MAX = 100
-
 export function statisticsService(sources: Sources): Statistics {
-  const throttle = new Throttle(sources.clock, {
-    max: WAITING_MAX,
-    error: () => new SynodError('overloaded', `${WAITING_MAX} requests for statistics are already waiting.`),
-  })
-  // The list of brokers must not wait behind statistics, or fail with them.
+  const throttle = new Throttle(sources.clock)
+  // The list of brokers must not wait behind statistics.
   const brokersThrottle = new Throttle(sources.clock)
   const survey = new Survey(sources)
   const rates = new RateReader(sources)

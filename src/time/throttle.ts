@@ -7,33 +7,22 @@ const BURST_MS = 100
 /** A job that seems to take longer was probably interrupted by a pause of the process. */
 const JOB_MS_MAX = 250
 
-interface Limit {
-  /** Once `max` jobs are waiting, further ones are rejected with `error()`. */
-  readonly max: number
-  error(): Error
-}
-
 /**
  * Runs work that grows with the cluster and that only observes it. It runs one job per iteration of the event loop, and
  * pauses in proportion to the time that the jobs take. So any number of observers cannot delay writes or heartbeats.
  */
 export class Throttle {
   readonly #clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>
-  readonly #limit: Limit | undefined
   #last: Promise<unknown> = Promise.resolve()
-  #waitingCount = 0
   /** When the pauses for all past jobs will have been taken. */
   #paidAtMs = -Infinity
 
-  constructor(clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>, limit?: Limit) {
+  constructor(clock: Pick<Clock, 'nowMs' | 'soon' | 'later'>) {
     this.#clock = clock
-    this.#limit = limit
   }
 
   /** Only the synchronous part of a job counts. The next job does not wait for a promise that it returns. */
   async run<Result>(job: () => Result | Promise<Result>): Promise<Result> {
-    if (this.#waitingCount === this.#limit?.max) throw this.#limit.error()
-    this.#waitingCount++
     const started = this.#last.then(() => this.#pause()).then(() => ({ result: this.#timed(job) }))
     this.#last = started.catch(() => {})
     return (await started).result
@@ -45,7 +34,6 @@ export class Throttle {
   }
 
   #timed<Result>(job: () => Result): Result {
-    this.#waitingCount--
     const beganMs = this.#clock.nowMs()
     try {
       return job()

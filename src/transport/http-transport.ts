@@ -1,3 +1,4 @@
+import type { Pool } from '../limits/pool.ts'
 import type { Heartbeat } from '../detector/heartbeat.ts'
 import type { ListenerTls } from '../listener/tls-front.ts'
 import type { Message } from '../paxos/messages.ts'
@@ -96,6 +97,11 @@ export class HttpTransport implements Transport {
   get port(): number {
     invariant(this.#listener !== undefined, 'The transport must be started before its port is read.')
     return this.#listener.port
+  }
+
+  /** Empty until the transport has started. */
+  get pools(): Pool[] {
+    return this.#listener === undefined ? [] : [this.#listener.connections]
   }
 
   /** Returns a snapshot. */

@@ -1,5 +1,7 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { SynodError } from '../errors.ts'
+import type { Pool } from '../limits/pool.ts'
+import { createSingleRequestServer } from '../listener/http-server.ts'
 import { Listener } from '../listener/listener.ts'
 import type { ListenerTls } from '../listener/tls-front.ts'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
@@ -18,7 +20,6 @@ import { handleTypedMessage, isTypedMessagePath } from './typed-messages.ts'
 export interface InternalListenerOptions {
   readonly secrets: ClusterSecrets
   readonly tls: ListenerTls | undefined
-  /** Connections above this limit are closed immediately. */
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
   readonly incoming: IncomingLanes
@@ -35,7 +36,7 @@ export class InternalListener {
 
   constructor(options: InternalListenerOptions) {
     this.#options = options
-    const server = createServer(
+    const server = createSingleRequestServer(
       {
         // Lanes never end. Finite bodies have their own timeout in `readBody`.
         requestTimeout: 0,
@@ -47,14 +48,12 @@ export class InternalListener {
       },
     )
     server.maxHeadersCount = HEADERS_COUNT_MAX
-    server.maxRequestsPerSocket = 0
-    server.on('clientError', (_error, socket) => {
-      if (socket.writable)
-        socket.end('HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n')
-      else socket.destroy()
-    })
     this.#server = server
     this.#listener = listenerOf(server, options)
+  }
+
+  get connections(): Pool {
+    return this.#listener.connections
   }
 
   get port(): number {
@@ -91,7 +90,13 @@ export class InternalListener {
     }
     const { incoming, bootstrap, handlers, secrets } = this.#options
     if (isForBrokers) requireVersion(request)
-    if (path === LANE_PATH) return incoming.accept(request, response, new URLSearchParams(query).get('lane'))
+    if (path === LANE_PATH)
+      return incoming.accept(request, response, new URLSearchParams(query).get('lane'), (peer) => {
+        // A peer has one proven lane of each kind, so no flood of connections needs to end one.
+        const place = this.#listener.placeOf(request.socket)
+        place.moveTo({ group: 'brokers', caller: String(peer), isAdmin: true })
+        place.pin()
+      })
     if (path === HELLO_PATH) return bootstrap.hello(request, response)
     if (path === FORM_PATH) return bootstrap.form(request, response)
     const replies = await handleTypedMessage(request, path, secrets.all(), handlers)
@@ -129,30 +134,27 @@ export class InternalListener {
 
 function listenerOf(http: Server, { tls, connectionsMax, counters, log }: InternalListenerOptions): Listener {
   return new Listener({
+    name: 'internal',
     http,
-    tls,
     connectionsMax,
-    refusePlaintext(request, response) {
-      const setting = tls?.secrets === undefined ? 'internal.tls, with the mode' : 'internal.encryption to'
-      const detail = `This internal port requires TLS: on the connecting broker, set ${setting} prefer or require.`
-      sendProblem(request, response, new RequestProblem(400, 'TLS required', detail))
+    front: tls && {
+      tls,
+      refusePlaintext(request, response) {
+        const setting = tls.secrets === undefined ? 'internal.tls, with the mode' : 'internal.encryption to'
+        const detail = `This internal port requires TLS: on the connecting broker, set ${setting} prefer or require.`
+        sendProblem(request, response, new RequestProblem(400, 'TLS required', detail))
+      },
+      onUntrustedClient: (reason) =>
+        log.warnOnce(
+          `untrusted ${reason}`,
+          'Rejected a certificate that internal.tls.clientCaFile does not trust.',
+          { reason },
+        ),
+      onUnknownSecret() {
+        counters.authenticationFailures++
+        log.warnOnce('unknown secret', 'Rejected a broker that encrypts with a different cluster secret.')
+      },
     },
-    onUntrustedClient: (reason) =>
-      log.warnOnce(
-        `untrusted ${reason}`,
-        'Rejected a certificate that internal.tls.clientCaFile does not trust.',
-        { reason },
-      ),
-    onUnknownSecret() {
-      counters.authenticationFailures++
-      log.warnOnce('unknown secret', 'Rejected a broker that encrypts with a different cluster secret.')
-    },
-    onDrop: () =>
-      log.warnOnce(
-        'connections',
-        'The internal listener has reached its connection limit and is closing new connections.',
-        { connectionsMax },
-      ),
     onError: ({ message: reason }) =>
       log.warnOnce(`accept ${reason}`, 'The internal listener failed.', { reason }),
   })

@@ -15,6 +15,11 @@ export function strangerAt(address: string): Holder {
   return { group: ANONYMOUS_GROUP, caller: networkOf(address), isAdmin: false }
 }
 
+/** The name under which a holder takes turns in a queue. The callers of a key or an issuer share theirs, because there can be any number of them. */
+export function turnOf({ group, caller }: Holder): string {
+  return group === ANONYMOUS_GROUP ? caller : group
+}
+
 /** A listener on `::` reports IPv4 clients as ::ffff:10.0.0.1. */
 export function plainAddress(address: string): string {
   const mapped = '::ffff:'

@@ -1,3 +1,4 @@
+import type { Holder } from './holder.ts'
 import type { BrokerId } from './ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft } from './record.ts'
 import type { Topic } from './topic.ts'
@@ -60,6 +61,8 @@ export interface ReadBounds {
   /** How long to wait for the first record. */
   readonly waitMs: number
   readonly signal: AbortSignal | undefined
+  /** Whose share the read uses at the disk, or on its way to another broker. Undefined for the broker's own work. */
+  readonly holder?: Holder | undefined
 }
 
 export interface ReadRequest extends ReadBounds {

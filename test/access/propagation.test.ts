@@ -18,7 +18,9 @@ async function start(t: TestContext, options?: ClusterOptions) {
   const { access } = cluster.services(controller)
   const identify = async (broker: number, key?: string): Promise<Principal> => {
     const authorization = key === undefined ? undefined : `Bearer ${key}`
-    return cluster.services(broker).access.identify({ authorization, isRelayed: false, isPrivate: true })
+    return cluster
+      .services(broker)
+      .access.identify({ authorization, address: '127.0.0.1', isRelayed: false, isPrivate: true })
   }
   return {
     cluster,

@@ -5,7 +5,6 @@ import { SynodError } from '../../src/errors.ts'
 import { fakePorts, gate } from '../gateway/fakes.ts'
 import { startGroupBroker } from '../gateway/groups/group-broker.ts'
 import { openGateway } from '../gateway/support/open-gateway.ts'
-import { eventually } from '../support/eventually.ts'
 import { call, json } from '../system/api.ts'
 import { openHttp, openSession, openSocket, receives, subscribeFrame } from './open-connections.ts'
 import { bearer } from './secured-cluster.ts'
@@ -57,16 +56,17 @@ test('frames behind a slow auth wait for it, and are dropped if it fails', async
   assert.equal(ports.log.partition(topic, 0).highWatermark, 3)
 })
 
-test('only so many sessions may wait for auth, and one that authenticates or leaves makes room', async (t) => {
+test('only so many sessions may wait for auth: the oldest gives way, unless it has authenticated', async (t) => {
   const { url } = await openGateway(t, { unauthenticatedSessionsMax: 2 }, slowPorts(Promise.resolve()))
   const [first, second] = [await openSession(t, url), await openSession(t, url)]
-  await assert.rejects(openSession(t, url), /503/)
-  await (await openSession(t, url, { credential: 'good' })).next('welcome')
   first.send({ type: 'auth', id: 'a', token: 'good' })
   await first.next('authenticated')
   await openSession(t, url)
-  second.socket.terminate()
-  await eventually(() => openSession(t, url))
+  await openSession(t, url)
+  assert.equal((await second.next('error')).problem.code, 'overloaded')
+  assert.equal(await second.closed, 1013)
+  first.send({ type: 'ping' })
+  await first.next('pong')
 })
 
 test('the first key ends anonymous connections, and public topics allow new ones', async (t) => {

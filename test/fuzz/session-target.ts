@@ -193,7 +193,7 @@ export const sessionTarget: FuzzTarget = {
       { numRuns: cases, seed },
     )
     await eventually(() => assert.equal(server.subscribers.count, 1, 'Only the quiet session is left.'))
-    await eventually(() => assert.equal(server.budget.takenBytes, 0))
+    await eventually(() => assert.equal(server.pools.bodies.used, 0))
     await eventually(() => {
       for (const partition of [0, 1]) {
         const { highWatermark } = server.ports.log.partition(topic, partition)

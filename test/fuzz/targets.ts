@@ -1,5 +1,6 @@
 import { browserCredentialsTarget } from './browser-credentials-target.ts'
 import { accessTarget } from './access-target.ts'
+import { connectionTarget } from './connection-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import { observerTarget } from './observer-target.ts'
@@ -20,6 +21,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   staleMessageTarget,
   produceTarget,
   rawHttpTarget,
+  connectionTarget,
   webSocketTarget,
   sessionTarget,
   groupTarget,

@@ -1,7 +1,8 @@
 import { SynodError } from '../../src/errors.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../src/gateway/options.ts'
 import type { ClusterView, Ports } from '../../src/gateway/ports.ts'
-import { ByteBudget } from '../../src/gateway/server/byte-budget.ts'
+import { createPools, createQueues } from '../../src/gateway/server/pools.ts'
+import { accountOf } from './support/accounts.ts'
 import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus, StopCheck } from '../../src/types/status.ts'
@@ -141,8 +142,9 @@ export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestCo
     ports,
     options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0.0.0', metrics: () => Promise.resolve(''), log },
     closing: new AbortController().signal,
-    responses: new ByteBudget(1024),
-    ingests: new ByteBudget(1024),
+    pools: createPools(DEFAULT_GATEWAY_OPTIONS),
+    queues: createQueues(),
+    account: accountOf(),
     longRequests: new LongRequests(ports),
     requestId: 'r1',
     rule: 'anyone',

@@ -50,13 +50,22 @@ for (const [kind, status, request] of [
     assert.ok(largestStep <= FLOOD_SIZE / 3, `Responses after each iteration: ${counts.join(', ')}`)
   })
 
-test('the queue of strangers is bounded, and callers with credentials or grants do not wait in it', () => {
-  const gate = new Gate(10)
-  const paced = (count: number) => Array.from({ length: count }, () => gate.pace()).filter(Boolean).length
-  assert.equal(paced(9), 5)
-  assert.equal(gate.pace({ ...UNKNOWN_CALLER, id: 'key:a' }), undefined)
-  assert.equal(gate.pace({ ...UNKNOWN_CALLER, grants: ['read:news'] }), undefined)
-  assert.equal(paced(100), 5)
+test('addresses and probes take turns, and callers with credentials or grants do not wait', async () => {
+  const gate = new Gate()
+  const served: string[] = []
+  const pace = async (address: string, path = '/docs', principal = UNKNOWN_CALLER) => {
+    await gate.pace({ principal, address, path })
+    served.push(`${principal.id} ${address} ${path}`)
+  }
+  const flood = Array.from({ length: 100 }, () => pace('10.0.0.1'))
+  await Promise.all([
+    pace('10.0.0.2'),
+    pace('10.0.0.1', '/readyz'),
+    pace('10.0.0.1', '/v1/topics', { ...UNKNOWN_CALLER, id: 'key:a' }),
+    pace('10.0.0.1', '/v1/topics', { ...UNKNOWN_CALLER, grants: ['read:news'] }),
+  ])
+  assert.ok(served.length <= 12, served.join('\n'))
+  await Promise.all(flood)
 })
 
 test('a bug in reporting an error ends only the connection', { timeout: 30_000 }, async (t) => {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import type { Principal } from '../../src/access/principal.ts'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
@@ -119,7 +120,7 @@ test('a disconnect during the body stores nothing and leaks nothing', async (t) 
   const { port, ports, gateway, logged } = await openWithTopic(t, QUICK)
   const { socket } = await rawConnection(t, port)
   socket.write(`${POST}Content-Length: 1000\r\n\r\n${'x'.repeat(500)}`)
-  await eventually(() => assert.equal(gateway.inFlightBytes, 500))
+  await eventually(() => assert.equal(gateway.inFlightBytes, 1_000))
   socket.destroy()
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
   assert.equal(ports.log.appends.length, 0)
@@ -133,11 +134,11 @@ test('a body that breaks its framing is answered with a problem', async (t) => {
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('request bodies share one budget, and excess requests get 503', async (t) => {
+test('a declared body is charged at once, and a caller above its share gets 503', async (t) => {
   const { port, refused, call, gateway } = await openWithTopic(t, { ...QUICK, inFlightBytesMax: 1_000 })
   const { socket } = await rawConnection(t, port)
-  socket.write(`${POST}Content-Length: 950\r\n\r\n${'x'.repeat(900)}`)
-  await eventually(() => assert.equal(gateway.inFlightBytes, 900))
+  socket.write(`${POST}Content-Length: 650\r\n\r\n${'x'.repeat(600)}`)
+  await eventually(() => assert.equal(gateway.inFlightBytes, 650))
   const problem = await refused('overloaded', 'POST', '/v1/topics/t/records', { body: 'y'.repeat(101) })
   assert.deepEqual([problem.retryable, problem['retryAfterMs']], [true, 1_000])
   assert.equal((await call('POST', '/v1/topics/t/records', { body: 'y'.repeat(100) })).status, 201)
@@ -150,8 +151,8 @@ test('a 503 keeps the connection open, unless the body never ends', async (t) =>
   const { port, ports, gateway } = await openWithTopic(t, { ...QUICK, ...limits })
   const post = (length: number, rest = '') => `${POST}${rest}Content-Length: ${length}\r\n\r\n`
   const holding = await rawConnection(t, port)
-  holding.socket.write(`${post(950)}${'x'.repeat(900)}`)
-  await eventually(() => assert.equal(gateway.inFlightBytes, 900))
+  holding.socket.write(`${post(650)}${'x'.repeat(600)}`)
+  await eventually(() => assert.equal(gateway.inFlightBytes, 650))
   const patient = await rawConnection(t, port)
   patient.socket.write(
     `${post(101)}${'y'.repeat(101)}${post(100, 'Connection: close\r\n')}${'z'.repeat(100)}`,
@@ -226,16 +227,35 @@ test('an idle connection times out', async (t) => {
   assert.match(text, /^HTTP\/1\.1 200 /)
 })
 
-test('connections above the limit are dropped', async (t) => {
-  const { port } = await openGateway(t, { ...QUICK, headersTimeoutMs: 5_000, connectionsMax: 2 })
+test('above the connection limit, the oldest connection of a stranger gives way, and an identified one stays', async (t) => {
+  const { port, ports } = await openGateway(t, { headersTimeoutMs: 600_000, connectionsMax: 16 })
+  const { identify } = ports.access
+  ports.access.identify = (caller) => ({ ...(identify(caller) as Principal), id: 'key:a' })
   const first = await rawConnection(t, port)
-  await rawConnection(t, port)
-  const third = await rawConnection(t, port)
-  await third.closed
-  assert.equal(third.received(), '')
-  first.socket.write('GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n')
+  first.socket.write('GET /v1/topics HTTP/1.1\r\nHost: localhost\r\n\r\n')
+  await eventually(() => assert.match(first.received(), /\}$/))
+  const silent = await rawConnection(t, port)
+  for (let count = 0; count < 40; count++) await rawConnection(t, port)
+  await silent.closed
+  assert.equal(silent.received(), '')
+  first.socket.write('GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n')
   await first.closed
-  assert.match(first.received(), /^HTTP\/1\.1 200 /)
+  assert.equal(first.received().match(/HTTP\/1\.1 200 /g)?.length, 2)
+})
+
+test('an offer of HTTP/2 or a WebSocket behind a pending response is served as a plain request', async (t) => {
+  const { port } = await openWithTopic(t)
+  const first = await rawConnection(t, port)
+  const get = (path: string, more = '') => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`
+  const statuses = () =>
+    first
+      .received()
+      .match(/(?<=HTTP\/1\.1 )\d+/g)
+      ?.join()
+  first.socket.write(get('/livez') + get('/livez', 'Connection: Upgrade\r\nUpgrade: h2c\r\n'))
+  await eventually(() => assert.equal(statuses(), '200,200'))
+  first.socket.write(get('/livez') + get('/v1/ws', 'Connection: Upgrade\r\nUpgrade: websocket\r\n'))
+  await eventually(() => assert.equal(statuses(), '200,200,200,426'))
 })
 
 test('pipelined requests are answered in order', async (t) => {

@@ -12,7 +12,7 @@ function queueOf(count: number, limits: Partial<HandshakeLimits>) {
     isAlmostDone: () => false,
     drop: (connection) => void dropped.push(connection),
   })
-  for (let connection = 1; connection <= count; connection++) queue.add(connection)
+  for (let connection = 1; connection <= count; connection++) queue.add(connection, 'one address')
   return { queue, started, dropped }
 }
 

@@ -35,16 +35,18 @@ async function openListener(
     response.end(JSON.stringify({ encrypted, authorized }))
   })
   const listener = new Listener({
+    name: 'public',
     http,
-    tls: {
-      certificates: () => certificates,
-      allowsPlaintext: false,
-      onHandshake: (outcome) => void outcomes.push(outcome),
-      ...more,
+    front: {
+      refusePlaintext: (_request, response) => response.writeHead(400).end('refused'),
+      tls: {
+        certificates: () => certificates,
+        allowsPlaintext: false,
+        onHandshake: (outcome) => void outcomes.push(outcome),
+        ...more,
+      },
     },
     connectionsMax: more.connectionsMax ?? 1_000,
-    refusePlaintext: (_request, response) => response.writeHead(400).end('refused'),
-    onDrop: () => {},
     onError: (error) => assert.fail(error),
   })
   await listener.listen({ host: '127.0.0.1', port: 0 })
@@ -161,14 +163,16 @@ test('a slow client that has received the certificate gives way, but may still f
   await eventually(() => assert.deepEqual(outcomes, ['completed', 'completed']))
 })
 
-test('connections in their handshake count towards the limit, and do not delay a stop', async (t) => {
+test('connections in their handshake count towards the limit, give way to new ones, and do not delay a stop', async (t) => {
   const { stall, secure, listener } = await openListener(t, {
     connectionsMax: 2,
     limits: { timeoutMs: 600_000 },
   })
   const stalled = [stall(HELLO_BEGUN), stall(Buffer.alloc(0))]
   await Promise.all(stalled.map(({ socket }) => once(socket, 'connect')))
-  await assert.rejects(secure())
+  const newcomer = await secure()
+  await stalled[0]!.closed
+  newcomer.destroy()
   await Promise.all([listener.close(), ...stalled.map(({ closed }) => closed)])
 })
 

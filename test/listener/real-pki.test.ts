@@ -41,10 +41,12 @@ function company(t: TestContext) {
         const client = clientCertificateOf(request)
         response.end(typeof client === 'object' ? client.subject : (client ?? 'anonymous'))
       }),
-      tls: { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} },
+      name: 'public',
+      front: {
+        tls: { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} },
+        refusePlaintext: () => {},
+      },
       connectionsMax: 100,
-      refusePlaintext: () => {},
-      onDrop: () => {},
       onError: (error) => assert.fail(error),
     })
     await listener.listen({ host: '127.0.0.1', port: 0 })

@@ -29,11 +29,10 @@ test('after a burst, jobs get a tenth of the time', async () => {
   assert.ok(doneCount >= 54 && doneCount <= 56, `${doneCount} jobs ran.`)
 })
 
-test('a job that fails or never ends holds up no other, and too many are rejected', async () => {
-  const throttle = new Throttle(new VirtualClock(), { max: 2, error: () => new Error('too many') })
+test('a job that fails or never ends holds up no other', async () => {
+  const throttle = new Throttle(new VirtualClock())
   void throttle.run(() => new Promise(() => {}))
   const failing = throttle.run(() => assert.fail('broken'))
-  await assert.rejects(throttle.run(String), /too many/)
   await assert.rejects(failing, /broken/)
   assert.equal(await throttle.run(() => 'next'), 'next')
 })

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { WATCHES_MAX } from '../../src/partition/routing/traces.ts'
 import { isMessage, type Episode } from '../../src/trace/event.ts'
 import { RING_EVENTS } from '../../src/trace/ring.ts'
 import { ARCHIVED_EVENTS_MAX } from '../../src/trace/tracer.ts'
@@ -175,17 +174,6 @@ test('Samples a watched partition, although other partitions have used up the bu
   )
   await cluster.finish(cluster.services(1).directory.delete(topic.name, undefined))
   await cluster.refused(watch.next(), 'topic-not-found')
-})
-
-test('a broker serves a limited number of watches, and one that ends makes room', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 1 })
-  const { group } = (await cluster.topic()).partitions[0]!
-  const watch = () => cluster.services(1).traces.watch(group)
-  const watches = Array.from({ length: WATCHES_MAX }, watch)
-  await cluster.finish(Promise.all(watches.map((each) => each.next())))
-  await cluster.refused(watch().next(), 'overloaded')
-  await watches[0]!.return(undefined as never)
-  await cluster.finish(watch().next())
 })
 
 test('Keeps only a sample of a busy partition, and each sampled path is whole', async (t) => {

@@ -7,7 +7,9 @@ import { startBroker } from '../support/http-cluster.ts'
 
 /** Opens idle connections. */
 function connectMany(t: TestContext, port: number, count: number): Socket[] {
-  const sockets = Array.from({ length: count }, () => connect(port, '127.0.0.1'))
+  const sockets = Array.from({ length: count }, () =>
+    connect({ port, host: '127.0.0.1', allowHalfOpen: true }),
+  )
   for (const socket of sockets) socket.on('error', () => undefined)
   t.after(() => sockets.forEach((socket) => socket.destroy()))
   return sockets
@@ -24,12 +26,13 @@ function nonsense(port: number): Promise<string> {
   })
 }
 
-test('the listener takes no more connections than its limit, and says so once', async (t) => {
+test('silent connections give way to new ones, and are freed even if the client never closes', async (t) => {
   const one = await startBroker(t, 1, { connectionsMax: 20 })
-  let closed = 0
-  for (const socket of connectMany(t, one.transport.port, 25)) socket.on('close', () => closed++)
-  await eventually(() => assert.equal(closed, 5))
-  assert.equal(one.warnings.filter((line) => line.includes('connection limit')).length, 1)
+  const [connections] = one.transport.pools
+  connectMany(t, one.transport.port, 25)
+  await eventually(() => assert.equal(connections!.losses.evicted, 10))
+  assert.match(await nonsense(one.transport.port), /^HTTP\/1.1 400/)
+  await eventually(() => assert.equal(connections!.used, 0), { timeoutMs: 30_000 })
 })
 
 test('the lanes of 80 other brokers find room', async (t) => {

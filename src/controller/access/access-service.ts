@@ -10,6 +10,7 @@ import { ANONYMOUS, type Author, type Identity, type Principal } from '../../acc
 import { SynodError } from '../../errors.ts'
 import { checkSource } from '../../jwt/check-source.ts'
 import { JwtVerifier } from '../../jwt/verifier.ts'
+import type { Pool } from '../../limits/pool.ts'
 import type { Logger } from '../../observability/logger.ts'
 import { json, type Call } from '../../partition/routing/call.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../../types/ids.ts'
@@ -108,6 +109,10 @@ export class AccessService implements Access {
       this.#reacting.add(reaction)
       void reaction.then(() => this.#reacting.delete(reaction))
     }
+  }
+
+  get pools(): Pool[] {
+    return [this.#jwts.checks.places, this.#tickets.store.bytes]
   }
 
   onChange(listener: ChangeListener): () => void {

@@ -18,23 +18,23 @@ export interface TicketOptions {
 /** Makes a ticket work at any broker, and only once, without a write: the broker that created it hands it out. */
 export class TicketService {
   readonly #options: TicketOptions
-  readonly #store: TicketStore
+  readonly store: TicketStore
   readonly #redeem: Call<string, TicketContent | undefined>
 
   constructor(options: TicketOptions) {
     this.#options = options
-    this.#store = new TicketStore(options.calls.self, () => options.clock.nowMs())
+    this.store = new TicketStore(options.calls.self, () => options.clock.nowMs())
     this.#redeem = options.calls.define({
       name: 'redeemTicket',
       request: json(z.string()),
       reply: json<TicketContent | undefined>(),
       effect: () => 'not-idempotent',
-      run: (digest) => this.#store.take(digest),
+      run: (digest) => this.store.take(digest),
     })
   }
 
   create(principal: Principal, origin: string | undefined): string {
-    return this.#store.create(principal, origin)
+    return this.store.create(principal, origin)
   }
 
   /** Errors: 'unauthenticated'. */

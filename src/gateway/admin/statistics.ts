@@ -81,7 +81,9 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       const { by = 'broker', minutes = MINUTES.default, topics: names } = c.req.valid('query')
       const { statistics, cluster } = c.env.ports
       const topics = await countedTopics(c.env, names, by)
-      const rates = await statistics.rates(topics, { by, minutes })
+      const rates = await c.env.queues.statistics.run(c.env.meter.holder, () =>
+        statistics.rates(topics, { by, minutes }),
+      )
       if (by === 'topic')
         return c.json(
           ratesJson(
@@ -125,7 +127,9 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       if (partition !== undefined) namedPartition(topic, partition)
       else c.env.meter.payPartitions(topic.partitions.length)
       const query = { ...range, partition, bucketsMax: buckets }
-      const { fromMs, toMs, bucketMs, ...lists } = await c.env.ports.statistics.histogram(topic, query)
+      const { fromMs, toMs, bucketMs, ...lists } = await c.env.queues.statistics.run(c.env.meter.holder, () =>
+        c.env.ports.statistics.histogram(topic, query),
+      )
       const [counts, missingPartitions] = [[...lists.counts], [...lists.missingPartitions]]
       return c.json({ from: timeText(fromMs), to: timeText(toMs), bucketMs, counts, missingPartitions }, 200)
     },

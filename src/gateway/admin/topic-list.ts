@@ -100,8 +100,12 @@ export function visibleTopics(
   return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
 }
 
-export async function sortedTopics({ ports }: RequestContext, topics: readonly Topic[], order: Order) {
-  const all = await ports.statistics.topics(topics)
+export async function sortedTopics(
+  { ports, queues, meter }: RequestContext,
+  topics: readonly Topic[],
+  order: Order,
+) {
+  const all = await queues.statistics.run(meter.holder, () => ports.statistics.topics(topics))
   const entries = topics.map((topic, index) => {
     const stats = all[index]!
     return { topic, stats, name: topic.name, value: ORDERS[order](stats) }

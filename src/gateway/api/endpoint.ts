@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { RouteConfig } from '@hono/zod-openapi'
 
 import type { ProduceParts } from '../records/append.ts'
+import type { BodyKind } from '../server/body-reader.ts'
 import type { AccessRule } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import type { Query } from '../server/request.ts'
@@ -31,9 +32,6 @@ export type Endpoint = {
   | { readonly body?: undefined; readonly handle: Handler<HandlerInput> }
   | { readonly body: BodyKind; readonly handle: Handler<HandlerInput & { readonly body: Buffer }> }
 )
-
-/** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
-export type BodyKind = 'record' | 'batch' | 'admin'
 
 /** Writes the response, or throws a SynodError that the dispatcher sends as a problem document. */
 type Handler<Input> = (

@@ -33,7 +33,7 @@ export function honoEndpoint<R extends Route>({
   const serve = (request: IncomingMessage, response: ServerResponse, env: Omit<Env['Bindings'], 'isLocal'>) =>
     run((app ??= createApp(route, handle as Handler<Env>)), request, response, {
       ...env,
-      isLocal: new RequestCaller(request).isLocal,
+      isLocal: new RequestCaller(request, env.address).isLocal,
     })
   if (route.request?.body === undefined)
     return {

@@ -41,7 +41,7 @@ export interface FeedSink {
 /** Writes a feed as fast as the client reads, until the feed ends or the signal aborts. Errors: those of the feed. */
 export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: AbortSignal): Promise<void> {
   for await (const { events, cursor } of feed) {
-    await READER_SCHEDULER.enter(events.length * EVENT_BYTES)
+    await READER_SCHEDULER.enter(events.length * EVENT_BYTES, 'feeds')
     if (signal.aborted) return
     sink.write(events, cursor)
     // The next batch is made after the wait, so it is current and follows the caller's current rights.

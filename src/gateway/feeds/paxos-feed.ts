@@ -76,11 +76,16 @@ export const PAXOS_FEED: FeedDefinition = {
       throw new SynodError('invalid-field', 'The feed `paxos` needs a `topic` and a `partition`.')
     const topic = await findTopic(context, name)
     const batches = context.ports.topics.trace(topic, findPartition(topic, String(partition)), slot)
-    let isFirst = true
-    for await (const episodes of batches) {
-      if (signal.aborted) return
-      if (isFirst || episodes.length > 0) yield { events: episodes.map(episodeJson) }
-      isFirst = false
+    const place = context.account.take('paxosFeeds', 1)
+    try {
+      let isFirst = true
+      for await (const episodes of batches) {
+        if (signal.aborted) return
+        if (isFirst || episodes.length > 0) yield { events: episodes.map(episodeJson) }
+        isFirst = false
+      }
+    } finally {
+      place.release()
     }
   },
 }

@@ -1,9 +1,12 @@
 import { setMaxListeners } from 'node:events'
+import type { Claim } from '../../limits/pool.ts'
+import type { ConnectionAccount } from '../server/connection-account.ts'
 import type { Log, ReadResult } from '../ports.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
 import { isTransient, SynodError } from '../../errors.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './fair-scheduler.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Timer, Timers } from '../../time/clock.ts'
 
@@ -14,10 +17,14 @@ const EARLY_MS = 1_000
 /** Concurrent reads of partitions that are behind. */
 const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
+/** A reader's place covers a chunk of this size, so that a live record costs no bookkeeping. */
+const FREE_CHUNK_BYTES = 2_048
 /** How often a reader of the whole topic checks for new partitions. */
 const GROWTH_CHECK_MS = 20_000
 
 export interface FollowOptions {
+  /** It is charged for each partition, and for each chunk until the next one is requested. */
+  readonly account: Pick<ConnectionAccount, 'turn' | 'take' | 'hold' | 'drop'>
   /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
   readonly ends: ReadonlyMap<number, number> | undefined
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
@@ -90,6 +97,9 @@ export class TopicFollower {
   #atTail: ReadCursor[] = []
   #ready: Ready[] = []
   #failure: { readonly error: unknown; readonly partition: number } | undefined
+  /** The chunk that the consumer has now. */
+  #taken: Chunk | undefined
+  #places: Claim | undefined
   #isStopped = false
   #wake: (() => void) | undefined
 
@@ -127,9 +137,12 @@ export class TopicFollower {
     invariant(this.#wake === undefined, 'A follower has one consumer.')
     // No reads were started between calls, so that time does not count as unreadable.
     this.#unreadableSinceMs = undefined
+    this.#drop(this.#taken)
+    this.#taken = undefined
     for (;;) {
       if (this.#isStopped) return undefined
-      const chunk = this.#take()
+      if (this.#places?.amount !== this.#cursorCount) this.#takePlaces()
+      const chunk = (this.#taken = this.#take())
       if (chunk !== undefined) return chunk
       if (this.#failure !== undefined) {
         const { error } = this.#failure
@@ -152,8 +165,27 @@ export class TopicFollower {
     this.#retryTimers.clear()
     this.#behind = []
     this.#atTail = []
-    this.#ready = []
+    for (const { chunk } of this.#ready.splice(0)) this.#drop(chunk)
+    this.#drop(this.#taken)
+    this.#taken = undefined
+    this.#places?.release()
     this.#wakeUp()
+  }
+
+  /** Errors: 'overloaded'. */
+  #takePlaces(): void {
+    this.#places?.release()
+    try {
+      this.#places = this.#options.account.take('readers', this.#cursorCount)
+    } catch (error) {
+      this.stop()
+      throw error
+    }
+  }
+
+  #drop(chunk: Chunk | undefined): void {
+    if (chunk !== undefined && chunk.byteLength > FREE_CHUNK_BYTES)
+      for (const batch of chunk.batches) this.#options.account.drop(batch)
   }
 
   #open(partition: number, nextOffset: number): void {
@@ -196,6 +228,11 @@ export class TopicFollower {
     const turnRecords = this.#options.turnRecords?.() ?? Infinity
     if (!waits) this.#catchUpReads++
     try {
+      // Reads of empty partitions never wait for I/O, so starting thousands of them would not let the event loop turn.
+      const isFirst = !waits && !this.#highWatermarks.has(cursor.partition)
+      const turn = isFirst ? READER_SCHEDULER.enter(PARTITION_BYTES, this.#options.account.turn) : undefined
+      if (turn !== undefined) await turn
+      if (this.#isStopped) return
       const result = await this.#log.read({
         topic: this.#topic,
         partition: cursor.partition,
@@ -242,6 +279,8 @@ export class TopicFollower {
     }
     this.#readyBytes += chunk.byteLength
     this.#ready.push({ cursor, chunk, isBehind: chunk.nextOffset < result.highWatermark })
+    if (chunk.byteLength > FREE_CHUNK_BYTES)
+      for (const batch of chunk.batches) this.#options.account.hold(batch, memoryOf(batch))
   }
 
   #onError(cursor: ReadCursor, error: unknown): void {
@@ -300,6 +339,11 @@ export class TopicFollower {
     this.#wake = undefined
     wake?.()
   }
+}
+
+/** Includes the objects of the batch and of its decoded records. */
+function memoryOf({ byteLength, recordCount }: CommittedBatch): number {
+  return byteLength + 300 + recordCount * 200
 }
 
 function noLeader(partition: number): SynodError {

@@ -3,6 +3,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Timers } from '../../time/clock.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './fair-scheduler.ts'
 import { retryFor } from './retry.ts'
 import type { ReadTarget } from './target.ts'
 
@@ -27,6 +28,7 @@ export async function resolvePlan(
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [partition, position] = next
+      if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, `topic:${topic.name}`)
       const attempt = () => startOf(log, topic, [partition, position], freshnessOf(partition))
       starts.set(partition, await retryFor(RETRY_FOR_MS, timers, attempt))
     }

@@ -9,13 +9,12 @@ import { idempotencyKeyOf } from '../records/append.ts'
 import { DELAY_MS_MAX, leasedRecordJson, recordIdText } from '../records/group-fields.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../records/page-bounds.ts'
 import { valueHeaders } from '../records/value-headers.ts'
-import { reserveUntilSent } from '../server/byte-budget.ts'
 import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import { choice, ClientGone, duration, wholeNumber, type Query } from '../server/request.ts'
-import { sendResponse, type FullResponse } from '../server/response.ts'
+import { sendResponse, type FullResponse, reserveUntilSent } from '../server/response.ts'
 import { groupRef } from './group-ref.ts'
 
 export const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPerDelivery }
@@ -46,10 +45,10 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
     })
     try {
       const byteCount = fetched.records.reduce((sum, { record }) => sum + record.value.byteLength, 0)
-      const full = await encodeFairly(context.responses, byteCount, () => format(fetched, ref.topic.name))
+      const full = await encodeFairly(context.account, byteCount, () => format(fetched, ref.topic.name))
       if (response.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
       admitAgain(context)
-      reserveUntilSent(context.responses, response, full.body.length)
+      reserveUntilSent(context, response, full.body.length)
       sendResponse(response, full)
     } catch (error) {
       // With an idempotency key, a retry may already have received the same records.

@@ -24,10 +24,9 @@ import {
 import { PAGE_BYTES, PageLines } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
-import { reserveUntilSent } from '../server/byte-budget.ts'
 import type { RequestContext } from '../server/context.ts'
 import { wholeNumber, type Query } from '../server/request.ts'
-import { sendJson } from '../server/response.ts'
+import { sendJson, reserveUntilSent } from '../server/response.ts'
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
 import { failuresShape } from './schemas.ts'
 
@@ -140,13 +139,13 @@ async function listParked(
     if (page.isFull || response.destroyed) break
     const record = await read(parked)
     const encode = () => parkedJson(ref.topic.name, parked, record)
-    page.add(await encodeFairly(context.responses, record?.value.byteLength ?? 0, encode))
+    page.add(await encodeFairly(context.account, record?.value.byteLength ?? 0, encode))
   }
   if (response.destroyed) return
   const nextPageToken = pageTokenAfter(found, page.lines.length, recordIdText)
   const items = `{"items":[${page.lines.join(',')}]}`
   const body = nextPageToken === undefined ? items : withMembers(items, { nextPageToken })
-  reserveUntilSent(context.responses, response, body.length)
+  reserveUntilSent(context, response, body.length)
   sendJson(response, 200, body)
 }
 

@@ -51,8 +51,8 @@ async function follow(
   context: RequestContext,
   { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
-  const { ports, principal, host, meter } = context
-  const parts = { ports, principal, host, meter, timers, freshnessOf: freshnessOf(request, query) }
+  const { ports, principal, host, meter, account } = context
+  const parts = { ports, principal, host, meter, account, timers, freshnessOf: freshnessOf(request, query) }
   const requested = { topicName: context.params[0] ?? '', partition: query.get('partition') }
   const find = (from: string | undefined) =>
     findEventsStart(parts, { ...requested, from, fallback: 'latest' })
@@ -69,6 +69,7 @@ async function follow(
     const events = new Events(target, starts)
     response.write(firstEvent(start, events.cursor))
     const follower = new TopicFollower(ports.log, target.topic, starts, {
+      account: context.account,
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
       timers,

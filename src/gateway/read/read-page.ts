@@ -12,14 +12,13 @@ import { findTarget } from '../follow/target.ts'
 import type { ReadResult, StartPosition } from '../ports.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
-import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
 import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
-import { redirected, sendJson, sendResponse } from '../server/response.ts'
+import { redirected, sendJson, sendResponse, reserveUntilSent } from '../server/response.ts'
 
 /** GET …/partitions/{p}/records: one page, which may be empty. */
 export async function readPage(
@@ -74,14 +73,14 @@ export async function readPage(
     const range = { fromOffset, untilOffset, isFixed: start.kind === 'offset' && end?.kind === 'offset' }
     const namesTopicId = ['from', 'until'].some((name) => query.get(name)?.startsWith(CURSOR_PREFIX))
     const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId, principal: context.principal }
-    const page = await encodeFairly(context.responses, bytesOf(result), () =>
+    const page = await encodeFairly(context.account, bytesOf(result), () =>
       pageOf(topic, partition, { range, result, bounds, caching }),
     )
     if (response.destroyed) return
     admitAgain(context)
     if (isNotModified(request, page.headers))
       return sendResponse(response, { status: 304, headers: page.headers, body: '' })
-    reserveUntilSent(context.responses, response, page.body.length)
+    reserveUntilSent(context, response, page.body.length)
     sendJson(response, 200, page.body, page.headers)
   } catch (error) {
     if (!response.destroyed) throw error
@@ -138,4 +137,9 @@ export function* recordsFrom(result: ReadResult, fromOffset: number): Generator<
   for (const batch of result.batches) {
     for (const record of batch.records) if (record.offset >= fromOffset) yield record
   }
+}
+
+/** The memory that a read result holds. It always consists of whole batches. */
+export function bytesOf(result: ReadResult): number {
+  return result.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
 }

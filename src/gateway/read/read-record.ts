@@ -5,14 +5,13 @@ import type { StoredRecord } from '../../types/record.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { valueHeaders } from '../records/value-headers.ts'
-import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified } from '../server/caching.ts'
 import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { mayRunAsCode } from '../server/cors.ts'
 import type { Query } from '../server/request.ts'
-import { redirected, sendResponse } from '../server/response.ts'
-import { recordsFrom } from './read-page.ts'
+import { redirected, sendResponse, reserveUntilSent } from '../server/response.ts'
+import { bytesOf, recordsFrom } from './read-page.ts'
 
 /** GET …/records/{offset}: the value as it was produced. */
 export async function readRecord(
@@ -52,7 +51,7 @@ export async function readRecord(
     if (isNotModified(request, headers)) return sendResponse(response, { status: 304, headers, body: '' })
   }
   // The value is a view of its batch, and keeps the whole batch in memory.
-  reserveUntilSent(context.responses, response, bytesOf(result))
+  reserveUntilSent(context, response, bytesOf(result))
   sendResponse(response, { status, headers, body: record.value })
 }
 

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { encodeCursor } from '../follow/cursor.ts'
-import { encodeFairly } from '../follow/fair-scheduler.ts'
+import { encodeFairly, PARTITION_BYTES } from '../follow/fair-scheduler.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import {
@@ -16,14 +16,13 @@ import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
-import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { admitAgain } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
-import { redirected, sendJson } from '../server/response.ts'
-import { recordsFrom } from './read-page.ts'
+import { redirected, sendJson, reserveUntilSent } from '../server/response.ts'
+import { bytesOf, recordsFrom } from './read-page.ts'
 
 /** GET /v1/topics/{topic}/records: a page from all partitions, visited round-robin. */
 export async function readTopic(
@@ -53,12 +52,13 @@ export async function readTopic(
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
     const signal = disconnectSignal(response, watchRequest(context, response, 'poll'))
-    await awaitAny(log, reads, { waitMs, signal })
+    const places = context.account.take('readers', positions.size)
+    await awaitAny(log, reads, { waitMs, signal }).finally(() => places.release())
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return
   admitAgain(context)
-  reserveUntilSent(context.responses, response, page.body.length)
+  reserveUntilSent(context, response, page.body.length)
   sendJson(response, 200, page.body)
 }
 
@@ -100,7 +100,7 @@ async function fill(
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
   for await (const read of readRoundRobin(context.ports.log, reads, room)) {
-    const nextOffset = await encodeFairly(context.responses, bytesOf(read.result), () =>
+    const nextOffset = await encodeFairly(context.account, bytesOf(read.result) + PARTITION_BYTES, () =>
       take(page, topic.name, read),
     )
     positions.set(read.partition, nextOffset)

@@ -1,6 +1,5 @@
 import type { ServerResponse } from 'node:http'
 
-import type { Meter } from '../../limits/meter.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
@@ -11,8 +10,6 @@ import { describeError } from '../server/error-report.ts'
 import { drained } from '../server/drain-monitor.ts'
 import type { Query } from '../server/request.ts'
 
-/** Encoding pauses while this many bytes are waiting to be sent. */
-const WAITING_BYTES_MAX = 1024 * 1024
 const HEARTBEAT_MS = 15_000
 const READ = 'readBytesPerSecond'
 
@@ -58,10 +55,10 @@ export async function streamRecords(
       for (let pause = meter.pause(READ); pause !== undefined && !isOver(); pause = meter.pause(READ))
         await pause
       const readAtMs = performance.now()
-      const turn = READER_SCHEDULER.enter(chunk.byteLength)
+      const turn = READER_SCHEDULER.enter(chunk.byteLength, context.account.turn)
       if (turn !== undefined) await turn
       if (isOver()) break
-      await write(response, options.pieces(chunk), ended, meter)
+      await write(response, options.pieces(chunk), ended, context)
       context.options.stages.fanOut(performance.now() - readAtMs)
       heartbeat.start()
     }
@@ -82,13 +79,13 @@ async function write(
   response: ServerResponse,
   pieces: Iterable<Buffer | string>,
   ended: AbortSignal,
-  meter: Meter,
+  { meter, account }: RequestContext,
 ): Promise<void> {
   response.cork()
   for (const piece of pieces) {
     response.write(piece)
     meter.pay(READ, piece.length)
-    if (response.writableLength < WAITING_BYTES_MAX) continue
+    if (response.writableLength < account.bufferBytesMax) continue
     response.uncork()
     if (response.writableNeedDrain) await drained(response)
     if (response.destroyed || ended.aborted) return

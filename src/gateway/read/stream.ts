@@ -40,6 +40,7 @@ export async function handleStream(
   const ended = watchRequest(context, response, 'stream')
   ended.throwIfAborted()
   const follower = new TopicFollower(log, target.topic, starts, {
+    account: context.account,
     ends,
     bytesMax: CHUNK_BYTES_MAX,
     timers,

@@ -49,8 +49,6 @@ export function findPartition(topic: Topic, text: string): number {
   return namedPartition(topic, partition)
 }
 
-const CREATING_MAX = 1_000
-
 /** Creates topics on first use if `autoCreateTopics` is on and the caller may manage them. Concurrent requests share one creation. */
 export class TopicCreator {
   readonly #creating = new Map<string, Promise<Topic>>()
@@ -68,10 +66,10 @@ export class TopicCreator {
   #create(context: RequestContext, name: string): Promise<Topic> {
     const pending = this.#creating.get(name)
     if (pending !== undefined) return pending
-    if (this.#creating.size >= CREATING_MAX)
-      return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
-    const create = () => context.ports.topics.create(name, spec, authorOf(context.principal))
+    const { ports, queues, meter, principal } = context
+    const create = () =>
+      queues.topicCreations.run(meter.holder, () => ports.topics.create(name, spec, authorOf(principal)))
     const created = auditFirstUse(context, { event: 'createTopic', path: `/v1/topics/${name}` }, create)
       .then(({ topic }) => topic)
       .finally(() => {

@@ -29,9 +29,11 @@ export interface Need {
 
 /** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
 export class RequestCaller implements Caller {
+  readonly address: string
   readonly #request: IncomingMessage
 
-  constructor(request: IncomingMessage) {
+  constructor(request: IncomingMessage, address: string) {
+    this.address = address
     this.#request = request
   }
 
@@ -83,12 +85,12 @@ export class RequestCaller implements Caller {
  * Errors: 'unauthenticated', 'token-expired', 'forbidden', and 'no-leader' while the broker starts.
  */
 export function admit(
-  ports: Ports,
+  { ports, address }: { readonly ports: Ports; readonly address: string },
   request: IncomingMessage,
   rule: AccessRule,
   target: Target,
 ): Principal | Promise<Principal> {
-  const caller = new RequestCaller(request)
+  const caller = new RequestCaller(request, address)
   if (rule === 'public') return identifyIfPossible(ports, caller)
   const found = ports.access.identify(caller)
   if (found instanceof Promise) return found.then((principal) => checkRule(principal, rule, target))

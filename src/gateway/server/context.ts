@@ -3,8 +3,9 @@ import type { Meter } from '../../limits/meter.ts'
 import type { UsageTable } from '../../limits/usage.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
-import type { ByteBudget } from './byte-budget.ts'
 import type { AccessRule } from './caller.ts'
+import type { ConnectionAccount } from './connection-account.ts'
+import type { Pools, Queues } from './pools.ts'
 import type { LongRequests } from './long-requests.ts'
 import type { ClientAddresses } from './client-address.ts'
 
@@ -14,10 +15,8 @@ export interface GatewayContext {
   readonly options: GatewayOptions
   /** Aborts when the gateway closes, to end streams and long polls. */
   readonly closing: AbortSignal
-  /** Memory for pages and records that have not been sent yet. */
-  readonly responses: ByteBudget
-  /** Memory for ingest lines. */
-  readonly ingests: ByteBudget
+  readonly pools: Pools
+  readonly queues: Queues
   readonly longRequests: LongRequests
   readonly addresses: ClientAddresses
   readonly usage: UsageTable
@@ -46,12 +45,13 @@ export interface RequestContext extends GatewayContext {
   /** The address of the socket. It differs from `address` behind a trusted proxy. */
   readonly peer: string
   readonly meter: Meter
+  readonly account: ConnectionAccount
   /** Present if the request is a change. The audit log records what the handler adds. */
   readonly changes?: Map<string, unknown> | undefined
 }
 
 /** What it takes to look a topic up on behalf of a caller. */
-export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host' | 'meter'>
+export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host' | 'meter' | 'account'>
 
 /** The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. */
 export function hintUrl({

@@ -1,18 +1,44 @@
-import { STATUS_CODES, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { STATUS_CODES, type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../errors.ts'
+import type { Claim } from '../../limits/pool.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
+import { ConnectionAccount } from './connection-account.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
-import type { BodyReader } from './request.ts'
+import type { BodyReader } from './body-reader.ts'
+import type { Pools } from './pools.ts'
 
 /** The maximum number of pipelined requests per connection. Legitimate clients stay far below it. */
 export const PENDING_RESPONSES_MAX = 1_000
 
+/** A response that charges its unsent bytes to its connection, whichever handler writes it. */
+export class AccountedResponse<
+  Request extends IncomingMessage = IncomingMessage,
+> extends ServerResponse<Request> {
+  /** Undefined if something else accounts for the bytes. */
+  account: ConnectionAccount | undefined
+
+  override write(data: string | Uint8Array, ...rest: unknown[]): boolean {
+    const hasRoom = super.write(data, ...(rest as []))
+    this.account?.wrote(data)
+    return hasRoom
+  }
+
+  override end(data?: unknown, ...rest: unknown[]): this {
+    super.end(data, ...(rest as []))
+    if (typeof data === 'string' || data instanceof Uint8Array) this.account?.wrote(data)
+    return this
+  }
+}
+
 interface Connection {
+  readonly account: ConnectionAccount
+  /** One for each pending response but the first. */
+  pipelined: Claim | undefined
   /** Oldest first. */
   readonly pending: Set<ServerResponse>
   latest: ServerResponse | undefined
@@ -28,40 +54,61 @@ interface Connection {
 export class ConnectionTracker {
   readonly #connections = new Map<Duplex, Connection>()
   readonly #broken = new WeakSet<Duplex>()
+  readonly #ignoring = new WeakSet<Duplex>()
   readonly #responseStallMs: number
+  readonly #pools: Pools
+  readonly #placeOf: (socket: Socket) => Claim
   readonly #pauses = new PauseDetector(SWEEP_GAP_MS_MAX, performance.now())
 
-  constructor(responseStallMs: number) {
+  constructor(responseStallMs: number, pools: Pools, placeOf: (socket: Socket) => Claim) {
     this.#responseStallMs = responseStallMs
+    this.#pools = pools
+    this.#placeOf = placeOf
+  }
+
+  accountOf(socket: Socket): ConnectionAccount {
+    return (this.#connections.get(socket) ?? this.#open(socket)).account
   }
 
   /**
-   * Registers a response. Returns undefined if no earlier response is pending, otherwise a promise that resolves when
-   * they have all been sent. It also resolves if the connection closes first.
+   * Registers a response. Returns the previous one if that is still pending. Destroys the socket if its pipeline is too long
+   * for the connection or for the caller's share.
    */
-  begin(request: IncomingMessage, response: ServerResponse): Promise<void> | undefined {
+  begin(request: IncomingMessage, response: AccountedResponse): ServerResponse | undefined {
     const { socket } = request
     const connection = this.#connections.get(socket) ?? this.#open(socket)
-    const { pending, latest } = connection
+    const { pending, latest, account } = connection
+    response.account = account
     connection.latest = response
     pending.add(response)
-    response.once('close', () => pending.delete(response))
+    response.once('close', () => {
+      pending.delete(response)
+      connection.pipelined?.give(1)
+    })
+    if (pending.size === 1) return undefined
     if (pending.size > PENDING_RESPONSES_MAX) socket.destroy()
-    if (latest === undefined || !pending.has(latest)) return undefined
-    return new Promise((resolve) => latest.once('close', resolve))
+    else account.grow((connection.pipelined ??= account.claim('pipelines')), 1)
+    return latest !== undefined && pending.has(latest) ? latest : undefined
   }
 
   #open(socket: Socket): Connection {
-    const drain = new DrainMonitor(socket)
-    const connection = {
-      pending: new Set<ServerResponse>(),
+    const connection: Connection = {
+      account: new ConnectionAccount(socket, this.#pools, this.#placeOf(socket)),
+      pipelined: undefined,
+      pending: new Set(),
       latest: undefined,
-      drain,
+      drain: new DrainMonitor(socket),
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
+    // Node reports no parser error after an offer of an upgrade, so a body that is cut off would be awaited forever.
+    socket.once('end', () => {
+      if (connection.latest?.req.complete === false && !this.isBroken(socket)) socket.destroy()
+    })
     socket.once('close', () => {
       this.#connections.delete(socket)
+      connection.account.close()
+      connection.pipelined?.release()
       // Node 20 never closes a pipelined response that was still waiting for the socket, so it would keep its resources.
       for (const response of connection.pending)
         if (response.socket === null && !response.destroyed) response.destroy().emit('close')
@@ -74,6 +121,16 @@ export class ConnectionTracker {
     if (this.#broken.has(socket)) return false
     this.#broken.add(socket)
     return true
+  }
+
+  /**
+   * Discards a request on a broken connection, because a client that reads only after sending everything would otherwise miss
+   * the error. Node keeps each request until the socket closes, so a second one ends the connection.
+   */
+  ignore(request: IncomingMessage): void {
+    if (this.#ignoring.has(request.socket)) request.socket.destroy()
+    this.#ignoring.add(request.socket)
+    request.resume()
   }
 
   /** Requests that arrive on a broken connection have already been rejected and must not run. */
@@ -162,7 +219,7 @@ export interface ConnectionErrorParts {
   readonly options: GatewayOptions
   readonly newRequestId: () => string
   /** Returns a promise if a response to a stranger has to wait. */
-  readonly pace: () => Promise<void> | undefined
+  readonly pace: (socket: Socket) => Promise<void> | undefined
 }
 
 type ConnectionError = Error & { readonly code?: string }
@@ -191,7 +248,7 @@ function failConnection(error: ConnectionError, socket: Duplex, parts: Connectio
   const respond = (): void => reject(error, socket, parts)
   if (pending.some((response) => response.headersSent)) return respond()
   if (lastValid !== undefined) return void lastValid.once('close', respond)
-  const turn = parts.pace()
+  const turn = parts.pace(socket as Socket)
   if (turn === undefined) respond()
   else void turn.then(respond)
 }
@@ -232,26 +289,4 @@ export function endWithResponse(
   socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? 'Error'}\r\n${lines.join('')}\r\n${body}`)
   const timer = setTimeout(() => socket.destroy(), lingerMs)
   socket.once('close', () => clearTimeout(timer))
-}
-
-/**
- * Node treats every request with an Upgrade header as an upgrade, including the HTTP/2 offer that some clients send.
- * This puts the request back on the connection without the offer, so that it is served normally.
- */
-export function withdrawUpgrade(
-  server: Server,
-  request: IncomingMessage,
-  socket: Duplex,
-  head: Buffer,
-): void {
-  const lines = [`${request.method ?? 'GET'} ${request.url ?? '/'} HTTP/${request.httpVersion}`]
-  const { rawHeaders } = request
-  for (let index = 0; index < rawHeaders.length; index += 2) {
-    const name = rawHeaders[index] ?? ''
-    if (!/^(?:upgrade|http2-settings|connection)$/i.test(name))
-      lines.push(`${name}: ${rawHeaders[index + 1] ?? ''}`)
-  }
-  const again = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1')
-  socket.unshift(Buffer.concat([again, head]))
-  server.emit('connection', socket)
 }

@@ -31,8 +31,8 @@ export function limitRequest(
   if (isLimitedRead) meter.check('readBytesPerSecond')
   meter.admitRequest()
   if (!isLimitedRead) return
-  // A client that disconnects has made the broker read, so it pays too.
-  response.once('close', () => {
+  // The caller pays when the response is ready, not when it has read it.
+  response.once('prefinish', () => {
     const isRecords = response.statusCode === 200 && response.req.method !== 'HEAD'
     if (isRecords) meter.pay('readBytesPerSecond', Number(response.getHeader('content-length') ?? 0))
   })

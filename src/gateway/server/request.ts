@@ -1,9 +1,7 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
 import { unknownNameHint, unknownWordHint } from '../../types/did-you-mean.ts'
-import type { GatewayOptions } from '../options.ts'
-import type { ByteBudget } from './byte-budget.ts'
 
 export type Query = ReadonlyMap<string, string>
 
@@ -111,28 +109,6 @@ export class ClientGone extends Error {
   override readonly name = 'ClientGone'
 }
 
-export interface Body {
-  readonly bytes: Buffer
-  /** Returns the bytes to the budget. Call it once, when the body is no longer referenced. */
-  release(): void
-}
-
-type BodyLimits = Pick<GatewayOptions, 'bodyTimeoutMs' | 'bodyGraceMs' | 'bodyBytesPerSecondMin'>
-
-export interface BodyBounds {
-  readonly bytesMax: number
-  /** The error code for a larger body. */
-  readonly code: 'record-too-large' | 'batch-too-large'
-  /** The client waits for `100 Continue` before it sends. */
-  readonly awaitsContinue: boolean
-}
-
-interface Reading {
-  readonly startedAtMs: number
-  byteCount: number
-  readonly fail: (error: Error) => void
-}
-
 export function hasBody(request: IncomingMessage): boolean {
   const { headers } = request
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
@@ -145,89 +121,4 @@ export function checkEncoding({ headers }: IncomingMessage): void {
   throw new SynodError('unsupported-media-type', `The body has the encoding '${encoding.slice(0, 100)}'.`, {
     hint: 'Omit Content-Encoding. Decompress the body, or store it as is with Content-Type: application/gzip.',
   })
-}
-
-/** Buffers request bodies within limits on size, time and total memory. One instance serves all requests. */
-export class BodyReader {
-  readonly #limits: BodyLimits
-  readonly #budget: ByteBudget
-  readonly #nowMs: () => number
-  /** Bounded by the connection limit. */
-  readonly #readings = new Map<IncomingMessage, Reading>()
-
-  constructor(limits: BodyLimits, budget: ByteBudget, nowMs: () => number) {
-    this.#limits = limits
-    this.#budget = budget
-    this.#nowMs = nowMs
-  }
-
-  /** Errors: `bounds.code`, 'request-timeout', 'overloaded', ClientGone. */
-  read(request: IncomingMessage, response: ServerResponse, bounds: BodyBounds): Promise<Body> {
-    if (!hasBody(request)) return Promise.resolve({ bytes: Buffer.alloc(0), release: () => undefined })
-    const declared = request.headers['content-length']
-    if (declared !== undefined && Number(declared) > bounds.bytesMax) return Promise.reject(tooLarge(bounds))
-    if (bounds.awaitsContinue) response.writeContinue()
-    return new Promise((resolve, reject) => {
-      const chunks: Buffer[] = []
-      const settle = (): void => {
-        this.#readings.delete(request)
-        request.off('data', take).off('end', end).off('close', gone).off('error', gone)
-      }
-      const fail = (error: Error): void => {
-        settle()
-        this.#budget.give(reading.byteCount)
-        reject(error)
-      }
-      const reading: Reading = { startedAtMs: this.#nowMs(), byteCount: 0, fail }
-      const take = (chunk: Buffer): void => {
-        if (reading.byteCount + chunk.byteLength > bounds.bytesMax) return fail(tooLarge(bounds))
-        if (!this.#budget.take(chunk.byteLength)) return fail(this.#overloaded())
-        reading.byteCount += chunk.byteLength
-        chunks.push(chunk)
-      }
-      const end = (): void => {
-        settle()
-        const [first] = chunks
-        const bytes = chunks.length === 1 && first !== undefined ? first : Buffer.concat(chunks)
-        resolve({ bytes, release: () => this.#budget.give(reading.byteCount) })
-      }
-      const gone = (): void => fail(new ClientGone('The client went away before its body ended.'))
-      this.#readings.set(request, reading)
-      request.on('data', take).on('end', end).on('close', gone).on('error', gone)
-      // A request that was aborted before the listeners were added emits no more events.
-      if (request.destroyed && !request.readableEnded) gone()
-    })
-  }
-
-  /** Times out slow bodies. Call it about once per second. */
-  sweep(): void {
-    const nowMs = this.#nowMs()
-    for (const reading of this.#readings.values()) {
-      const elapsedMs = nowMs - reading.startedAtMs
-      if (elapsedMs < this.#limits.bodyTimeoutMs && !this.#isTooSlow(reading, elapsedMs)) continue
-      const detail = `The body timed out: ${reading.byteCount} bytes arrived in ${Math.round(elapsedMs)} ms.`
-      reading.fail(
-        new SynodError('request-timeout', detail, {
-          hint: `Send the whole body within ${this.#limits.bodyTimeoutMs} ms and without long pauses.`,
-        }),
-      )
-    }
-  }
-
-  isReading(request: IncomingMessage): boolean {
-    return this.#readings.has(request)
-  }
-
-  #isTooSlow(reading: Reading, elapsedMs: number): boolean {
-    const countedMs = elapsedMs - this.#limits.bodyGraceMs
-    return countedMs > 0 && reading.byteCount < (countedMs / 1000) * this.#limits.bodyBytesPerSecondMin
-  }
-
-  #overloaded(): SynodError {
-    return new SynodError('overloaded', `All ${this.#budget.bytesMax} bytes for request bodies are in use.`)
-  }
-}
-
-function tooLarge({ code, bytesMax }: BodyBounds): SynodError {
-  return new SynodError(code, `The body is larger than ${bytesMax} bytes.`, { facts: { bytesMax } })
 }

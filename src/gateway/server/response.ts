@@ -7,6 +7,7 @@ import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import { problemHeaders, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
+import { AccountedResponse } from './http-connection.ts'
 import { choice, hasBody, type Query } from './request.ts'
 
 export interface FullResponse {
@@ -53,6 +54,18 @@ export function sendResponse(response: ServerResponse, { status, headers, body }
   const byteCount = typeof body === 'string' ? Buffer.byteLength(body) : body.byteLength
   response.writeHead(status, { ...headers, 'Content-Length': byteCount })
   response.end(body)
+}
+
+/** Charges a response until it is sent or the client disconnects, so that clients that never read cannot exhaust memory. Errors: 'overloaded'. */
+export function reserveUntilSent(
+  { account }: RequestContext,
+  response: ServerResponse,
+  byteCount: number,
+): void {
+  if (response.destroyed) return
+  const claim = account.take('responses', byteCount)
+  response.once('close', () => claim.release())
+  if (response instanceof AccountedResponse) response.account = undefined
 }
 
 export function sendJson(

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { Meter } from '../../limits/meter.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
-import type { ByteBudget } from '../server/byte-budget.ts'
+import type { ConnectionAccount } from '../server/connection-account.ts'
 import { STALL_MS_MAX } from '../options.ts'
 import { drained, DrainMonitor, SWEEP_GAP_MS_MAX } from '../server/drain-monitor.ts'
 import { CLOSE_CODE } from './close-code.ts'
@@ -10,10 +10,6 @@ import { FramePace, type FrameCost } from './frame-pace.ts'
 import { FrameReader } from './frame-reader.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 
-/**
- * While the socket buffers more than this, the broker reads neither from the log for this client nor from the client.
- */
-const BUFFERED_BYTES_MAX = 1024 * 1024
 const PING_MS = 20_000
 /** Close a connection without traffic in either direction for this long. A client with a backlog gets STALL_MS_MAX. */
 const SILENCE_MS_MAX = 40_000
@@ -34,6 +30,8 @@ type Take = (data: Buffer, isBinary: boolean) => FrameCost
 export class WebSocketConnection {
   readonly pace: FramePace
   readonly #reader: FrameReader
+  readonly account: ConnectionAccount
+  readonly unfinished: UnfinishedMessage
   readonly #webSocket: WebSocket
   readonly #socket: Socket
   readonly #meter: Meter | undefined
@@ -61,7 +59,14 @@ export class WebSocketConnection {
   #isCutOff = false
   #countInput: ((chunk: Buffer) => void) | undefined
 
-  constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number, meter?: Meter) {
+  constructor(
+    webSocket: WebSocket,
+    socket: Socket,
+    startedAtMs: number,
+    account: ConnectionAccount,
+    meter?: Meter,
+  ) {
+    this.account = account
     this.#meter = meter
     this.#webSocket = webSocket
     this.#socket = socket
@@ -73,7 +78,7 @@ export class WebSocketConnection {
     this.#pauses = new PauseDetector(SWEEP_GAP_MS_MAX, startedAtMs)
     // `ws` handles protocol violations by closing the connection.
     webSocket.on('error', () => undefined)
-    this.pace = new FramePace(meter, () => this.isOpen)
+    this.pace = new FramePace(account, meter, () => this.isOpen)
     this.#reader = new FrameReader(webSocket, socket, {
       isHolding: () => this.isHolding || this.#isCutOff,
       onFrame: () => {
@@ -81,6 +86,7 @@ export class WebSocketConnection {
         this.#keepPace()
       },
     })
+    this.unfinished = new UnfinishedMessage({ webSocket, socket }, account)
     this.onData(() => this.pace.beginRead())
     webSocket.on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
     webSocket.on('ping', (data: Buffer) => this.#answerPing(data))
@@ -123,6 +129,7 @@ export class WebSocketConnection {
     for (const [index, frame] of frames.entries()) {
       if (onFlushed !== undefined && index === frames.length - 1) this.#socket.write(frame, onFlushed)
       else this.#socket.write(frame)
+      this.account.wrote(frame)
     }
   }
 
@@ -145,9 +152,12 @@ export class WebSocketConnection {
     this.write([frame])
   }
 
-  /** Returns undefined if more can be written now, or else a promise that resolves on drain or close. */
+  /**
+   * Returns undefined if more can be written now, or else a promise that resolves on drain or close. Until then, the broker reads
+   * neither from the log for this client nor from the client.
+   */
   room(): Promise<void> | undefined {
-    if (this.#drain.waitingBytes <= BUFFERED_BYTES_MAX) return undefined
+    if (this.account.unsentBytes <= this.account.bufferBytesMax) return undefined
     this.#room ??= drained(this.#socket).finally(() => {
       this.#room = undefined
       this.#answerLatePing()
@@ -198,9 +208,11 @@ export class WebSocketConnection {
     this.#webSocket.on('pong', listener)
   }
 
-  /** Charges partially received messages to a budget that all clients share. */
-  watchUnfinished(budget: ByteBudget, onFull: () => void): UnfinishedMessage {
-    return new UnfinishedMessage({ webSocket: this.#webSocket, socket: this.#socket }, budget, onFull)
+  /** Ends a connection whose memory is needed now. The close frame arrives only if the client has no backlog. */
+  evict(): void {
+    this.close(CLOSE_CODE.TRY_LATER, 'overloaded')
+    this.#webSocket.pause()
+    setImmediate(() => this.terminate())
   }
 
   /** Sends pings and closes a dead connection. Called every few seconds. */

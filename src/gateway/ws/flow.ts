@@ -85,7 +85,7 @@ export class Flow {
   async #send(chunk: Chunk): Promise<boolean> {
     const { connection, encode } = this.#options
     const readAtMs = performance.now()
-    const scheduled = READER_SCHEDULER.enter(chunk.byteLength)
+    const scheduled = READER_SCHEDULER.enter(chunk.byteLength, connection.account.turn)
     if (scheduled !== undefined) await scheduled
     const waitedMs = performance.now() - readAtMs
     // A drain wakes all flows of the connection, and an earlier one may fill the buffer again.

@@ -1,5 +1,6 @@
 import { SMALL_COST, type Meter } from '../../limits/meter.ts'
 import { FairScheduler } from '../follow/fair-scheduler.ts'
+import type { ConnectionAccount } from '../server/connection-account.ts'
 
 /** What a client frame is charged as. A `small` one only steers work that a request has started. */
 export type FrameCost = 'small' | 'request' | 'produce'
@@ -18,6 +19,7 @@ const FRAME_SCHEDULER = new FairScheduler(512)
  * that floods take turns with all other work, even if it has no limits.
  */
 export class FramePace {
+  readonly #account: ConnectionAccount
   readonly #meter: Meter | undefined
   readonly #isOpen: () => boolean
   #prepaidCount = 0
@@ -25,7 +27,8 @@ export class FramePace {
   /** What the frames since the last wait have been charged as. */
   #owed: FrameCost | undefined
 
-  constructor(meter: Meter | undefined, isOpen: () => boolean) {
+  constructor(account: ConnectionAccount, meter: Meter | undefined, isOpen: () => boolean) {
+    this.#account = account
     this.#meter = meter
     this.#isOpen = isOpen
   }
@@ -71,7 +74,7 @@ export class FramePace {
     if (paying !== undefined || this.#frameCount < FRAMES_PER_TURN) return paying
     const frameCount = this.#frameCount
     this.#frameCount = 0
-    return FRAME_SCHEDULER.enter(frameCount)
+    return FRAME_SCHEDULER.enter(frameCount, this.#account.turn)
   }
 
   #payOff(owed: FrameCost): Promise<void> | undefined {

@@ -45,6 +45,10 @@ export class SimpleSession implements ServedSocket {
     this.#connection = connection
     this.#options = options
     this.#feed = options.openFeed(connection, (error) => this.#fail(error))
+    connection.account.onEvicted = (error) => {
+      this.#fail(error)
+      connection.evict()
+    }
   }
 
   async run(): Promise<void> {

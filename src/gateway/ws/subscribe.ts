@@ -2,12 +2,11 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { WebSocketServer } from 'ws'
-import { isStranger, UNKNOWN_CALLER } from '../../access/principal.ts'
-import { SynodError } from '../../errors.ts'
+import { UNKNOWN_CALLER } from '../../access/principal.ts'
 import { Meter } from '../../limits/meter.ts'
-import { invariant } from '../../types/invariant.ts'
 import type { Arrival, Gate } from '../gate.ts'
 import { rejectCredentialsInUrl, RequestCaller, type Need } from '../server/caller.ts'
+import type { ConnectionAccount } from '../server/connection-account.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { endWithResponse } from '../server/http-connection.ts'
 import { parseQuery } from '../server/request.ts'
@@ -34,7 +33,7 @@ export interface SubscribeDependencies {
 
 interface Handshake extends Arrival {
   readonly request: IncomingMessage
-  readonly socket: Duplex
+  readonly socket: Socket
   readonly head: Buffer
   readonly headers: Readonly<Record<string, string>>
 }
@@ -52,11 +51,9 @@ export class UpgradeHandler {
   readonly #timers: Timers
   readonly #simple: WebSocketServer
   readonly #multiplex: WebSocketServer
-  readonly #unauthenticated = new Set<unknown>()
 
   constructor(dependencies: SubscribeDependencies) {
     const { options } = dependencies.sessions.gateway
-    invariant(options.subscribersMax >= 1, 'The subscriber limit is positive.')
     this.#dependencies = dependencies
     this.#timers = dependencies.timers ?? SYSTEM_CLOCK
     this.subscribers = new Subscribers(this.#timers)
@@ -72,7 +69,8 @@ export class UpgradeHandler {
   }
 
   /** Errors are sent as the handshake's response. Never rejects. */
-  async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+  async upgrade(request: IncomingMessage, account: ConnectionAccount, head: Buffer): Promise<void> {
+    const { socket } = request
     socket.on('error', destroySocket)
     const requestId = this.#dependencies.newRequestId()
     const { ports, options, addresses, usage } = this.#dependencies.sessions.gateway
@@ -93,11 +91,11 @@ export class UpgradeHandler {
       peer: addresses.peerOf(request),
       principal: UNKNOWN_CALLER,
       meter: new Meter(usage, UNKNOWN_CALLER, address),
+      account,
       changes: undefined,
       operationId: path === SESSION_PATH ? 'openSession' : 'subscribeTopic',
     }
     try {
-      // A handshake counts as a subscriber only after this, so that waiting strangers cannot use up that limit.
       const need = await this.#admit(handshake)
       await this.subscribers.open(
         () => this.#prepare(handshake, need),
@@ -133,13 +131,6 @@ export class UpgradeHandler {
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), ['ticket'])
     const address = isSession ? undefined : readAddress(request)
     const { options, longRequests } = gateway
-    if (this.subscribers.count > options.subscribersMax) {
-      throw new SynodError(
-        'overloaded',
-        `This broker has reached its limit of ${options.subscribersMax} subscribers.`,
-        { hint: 'Subscribe on another broker: GET /v1/brokers lists them.' },
-      )
-    }
     if (address === undefined || need === undefined) return this.#sessionOf(handshake)
     const openFeed = await prepareSubscription(gateway, address, handshake, this.#timers)
     const source = { options, requestId, path }
@@ -150,12 +141,7 @@ export class UpgradeHandler {
   }
 
   #sessionOf({ request, requestId, host, address, peer, meter }: Handshake): Prepared {
-    const { unauthenticatedSessionsMax: max } = this.#dependencies.sessions.gateway.options
-    if (isStranger(meter.principal) && this.#unauthenticated.size >= max)
-      throw new SynodError('overloaded', `${max} sessions are already waiting for their \`auth\` frame.`, {
-        hint: 'Try again shortly, or send a ticket or an Authorization header with the handshake.',
-      })
-    const { isRelayed, isPrivate } = new RequestCaller(request)
+    const { isRelayed, isPrivate } = new RequestCaller(request, address)
     const codec = codecOf(request.headers['sec-websocket-protocol'])
     return {
       webSockets: this.#multiplex,
@@ -170,8 +156,7 @@ export class UpgradeHandler {
           address,
           peer,
           meter,
-          caller: { authorization: undefined, isRelayed, isPrivate },
-          waiting: this.#unauthenticated,
+          caller: { authorization: undefined, address, isRelayed, isPrivate },
         }),
     }
   }
@@ -186,8 +171,9 @@ export class UpgradeHandler {
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
       const connection = new WebSocketConnection(
         webSocket,
-        socket as Socket,
+        socket,
         this.#timers.nowMs(),
+        handshake.account,
         handshake.meter,
       )
       serve(prepared.open(connection))

@@ -105,17 +105,17 @@ export async function prepareSubscription(
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
   const starts = await resolvePlan(log, target, timers, address.freshnessOf)
-  const follower = new TopicFollower(log, target.topic, starts, {
-    ends: undefined,
-    bytesMax: CHUNK_BYTES_MAX,
-    timers,
-    retryForMs: UNREADABLE_MS_MAX,
-    findTopic: target.isWholeTopic ? (name) => topics.find(name) : undefined,
-  })
   const { name } = target.topic
   return (connection) =>
     new Flow({
-      follower,
+      follower: new TopicFollower(log, target.topic, starts, {
+        account: connection.account,
+        ends: undefined,
+        bytesMax: CHUNK_BYTES_MAX,
+        timers,
+        retryForMs: UNREADABLE_MS_MAX,
+        findTopic: target.isWholeTopic ? (each) => topics.find(each) : undefined,
+      }),
       connection,
       credit: undefined,
       encode: (chunk) => chunkFrames(name, chunk, style),

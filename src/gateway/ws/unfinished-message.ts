@@ -1,60 +1,56 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
-import { invariant } from '../../types/invariant.ts'
-import type { ByteBudget } from '../server/byte-budget.ts'
+import type { Claim } from '../../limits/pool.ts'
+import type { ConnectionAccount } from '../server/connection-account.ts'
 
-/** One socket read. Each client may buffer this much outside the budget. */
-const FREE_BYTES = 64 * 1024
+/** The memory of a buffered socket read besides its content. */
+const CHUNK_OVERHEAD_BYTES = 200
+/** The count includes some fragment headers of earlier messages, so a small one means nothing. */
+const FREE_BYTES = 1_024
+/** One socket read. A message that holds less has no time limit. */
+const SMALL_BYTES = 64 * 1024
 /** The header of a client frame: two bytes and a four-byte mask. Long payloads add a length field. */
 const HEADER_BYTES = 6
 const LENGTH_16_BYTES = 2
 const LENGTH_64_BYTES = 8
 
-/**
- * Charges a partially received message to a shared budget. `ws` buffers such messages and limits them only per client.
- */
+/** Charges a partly received message to a pool. `ws` buffers such messages, and limits them only per client. */
 export class UnfinishedMessage {
-  readonly #budget: ByteBudget
-  readonly #onFull: () => void
+  readonly #claim: Claim
   #heldBytes = 0
-  #takenBytes = 0
+  #chunkCount = 0
   #lastChunkBytes = 0
-  /** The sweep at which the current message was first seen using the budget. */
+  /** The sweep at which the current message was first seen. */
   #sinceMs: number | undefined
-  #isOver = false
 
-  /** `onFull` is called once if the budget is exhausted. Closing the socket releases this client's share. */
   constructor(
-    ends: { readonly webSocket: WebSocket; readonly socket: Socket },
-    budget: ByteBudget,
-    onFull: () => void,
+    { webSocket, socket }: { readonly webSocket: WebSocket; readonly socket: Socket },
+    account: ConnectionAccount,
   ) {
-    this.#budget = budget
-    this.#onFull = onFull
-    const { webSocket, socket } = ends
-    // Count the chunk before `ws` parses it and emits the message.
-    socket.prependListener('data', (chunk: Buffer) => this.#add(chunk.byteLength))
+    const claim = (this.#claim = account.claim('frames'))
+    // The listener of `ws` runs between these two, and emits the messages that are complete. They are never charged.
+    socket.prependListener('data', (chunk: Buffer) => {
+      this.#heldBytes += this.#lastChunkBytes = chunk.byteLength
+      this.#chunkCount++
+    })
+    socket.on('data', () => {
+      if (this.#heldBytes === 0) this.#chunkCount = 0
+      const bytes = this.#heldBytes + this.#chunkCount * CHUNK_OVERHEAD_BYTES
+      const more = (bytes > FREE_BYTES ? bytes : 0) - claim.amount
+      if (more > 0) account.grow(claim, more)
+      else claim.give(-more)
+    })
     webSocket.on('message', (data: Buffer) => this.#end(data.byteLength))
     for (const name of ['ping', 'pong'] as const)
       webSocket.on(name, (data: Buffer) => this.#pass(data.byteLength))
-    webSocket.once('close', () => {
-      this.#isOver = true
-      this.#budget.give(this.#takenBytes)
-      this.#takenBytes = 0
-    })
+    socket.once('close', () => claim.release())
   }
 
-  /** Whether one message has used the budget for `timeoutMs`. Called every few seconds. */
+  /** Whether one large message has been arriving for `timeoutMs`. Called every few seconds. */
   isLate(nowMs: number, timeoutMs: number): boolean {
-    if (this.#takenBytes === 0) return false
-    this.#sinceMs ??= nowMs
-    return nowMs - this.#sinceMs >= timeoutMs
-  }
-
-  #add(byteCount: number): void {
-    this.#heldBytes += byteCount
-    this.#lastChunkBytes = byteCount
-    this.#settle()
+    if (this.#claim.amount <= SMALL_BYTES + CHUNK_OVERHEAD_BYTES) this.#sinceMs = undefined
+    else this.#sinceMs ??= nowMs
+    return nowMs - (this.#sinceMs ?? nowMs) >= timeoutMs
   }
 
   /**
@@ -63,30 +59,15 @@ export class UnfinishedMessage {
   #end(payloadBytes: number): void {
     const left = this.#heldBytes - frameBytes(payloadBytes)
     this.#heldBytes = Math.max(0, Math.min(left, this.#lastChunkBytes))
+    // A message that has waited for its turn ends without another read.
+    this.#claim.give(this.#claim.amount - this.#heldBytes)
+    this.#chunkCount = 1
     this.#sinceMs = undefined
-    this.#settle()
   }
 
   /** Pings and pongs can arrive between the fragments of a message without ending it. */
   #pass(payloadBytes: number): void {
     this.#heldBytes = Math.max(0, this.#heldBytes - frameBytes(payloadBytes))
-    this.#settle()
-  }
-
-  #settle(): void {
-    if (this.#isOver) return
-    const wanted = Math.max(0, this.#heldBytes - FREE_BYTES)
-    if (wanted <= this.#takenBytes) {
-      this.#budget.give(this.#takenBytes - wanted)
-    } else if (!this.#budget.take(wanted - this.#takenBytes)) {
-      this.#isOver = true
-      this.#budget.give(this.#takenBytes)
-      this.#takenBytes = 0
-      this.#onFull()
-      return
-    }
-    this.#takenBytes = wanted
-    invariant(this.#takenBytes <= this.#heldBytes, 'Only buffered bytes use the budget.')
   }
 }
 

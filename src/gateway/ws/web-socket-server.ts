@@ -13,6 +13,8 @@ export function createWebSocketServer({ messageBytesMax, chooseProtocol }: WebSo
     noServer: true,
     clientTracking: false,
     maxFragments: 128,
+    // `ws` shifts an array of them, which takes quadratic time. A message of 5 MiB in Ethernet packets has 3,600.
+    maxBufferedChunks: 16_384,
     perMessageDeflate: false,
     // WebSocketConnection replies to pings, because `ws` would disconnect a client that pings faster than it reads.
     autoPong: false,

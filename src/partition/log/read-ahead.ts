@@ -1,11 +1,12 @@
+import { WorkQueue } from '../../limits/work-queue.ts'
 import type { GroupId } from '../../types/ids.ts'
+import type { ReadBounds } from '../../types/log.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 import { takeUpTo } from './tail-cache.ts'
 
 /** The limits of a read. It returns whole batches, and at least one. */
-export interface ReadLimits {
-  readonly recordsMax: number
-  readonly bytesMax: number
+export type ReadLimits = Pick<ReadBounds, 'recordsMax' | 'bytesMax' | 'holder'> & {
+  readonly signal?: AbortSignal | undefined
 }
 
 /** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
@@ -26,6 +27,16 @@ interface Prefetched {
  * the rest is kept for the next read. All partitions of a broker share one byte budget.
  */
 export class ReadAhead {
+  /**
+   * Disk reads share Node's thread pool with the journal's syncs, which would otherwise wait behind thousands of them. The limit
+   * also bounds the records that are in memory before any caller is charged for them.
+   */
+  readonly loads = new WorkQueue({
+    name: 'disk-reads',
+    unit: 'places for reads that wait for the disk',
+    capacity: 50_000,
+    runningMax: 4,
+  })
   readonly #bytesMax: number
   readonly #nowMs: () => number
   /** By group and next offset, oldest first. */
@@ -50,12 +61,25 @@ export class ReadAhead {
     const entry = this.#remove(keyOf(group, offset))
     const isHit = entry !== undefined && entry.batches.length > 0
     const prefetches = entry !== undefined && this.#hasRoom()
-    const batches = isHit ? entry.batches : await load(prefetches ? AHEAD : limits)
+    const batches = isHit
+      ? entry.batches
+      : await this.#inTurn(group, limits, () => load(prefetches ? AHEAD : limits))
     const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
     const last = taken.at(-1)
     if (last !== undefined)
       this.#keep(keyOf(group, last.baseOffset + last.recordCount), batches.slice(taken.length))
     return taken
+  }
+
+  /** A read whose caller has left while it waited returns nothing. Other brokers' reads take turns by partition. */
+  #inTurn(
+    group: GroupId,
+    { holder, signal }: ReadLimits,
+    load: () => Promise<readonly CommittedBatch[]>,
+  ): Promise<readonly CommittedBatch[]> {
+    const wasAborted = signal?.aborted
+    const charged = holder ?? { group: `partition:${group}`, caller: '', isAdmin: false }
+    return this.loads.run(charged, async () => (signal?.aborted === wasAborted ? load() : []))
   }
 
   #keep(key: string, rest: readonly CommittedBatch[]): void {

@@ -17,7 +17,6 @@ import type { Router } from './router.ts'
 /** The time between two polls of the replicas, and the timeout of one. Every second poll samples a slot. */
 const POLL_MS = 500
 /** Each watch polls by itself, over the lanes that also carry forwarded writes. */
-export const WATCHES_MAX = 100
 
 interface TracesOptions {
   readonly registry: Registry
@@ -35,7 +34,6 @@ export class Traces {
   readonly #report: Call<TraceRequest, TimedReport | null>
   readonly #past: Call<null, RecentPast>
   readonly #throttle: Throttle
-  #watchCount = 0
 
   constructor(options: TracesOptions) {
     this.#options = options
@@ -74,23 +72,10 @@ export class Traces {
 
   /**
    * Yields the kept history, possibly empty, and then the news of each poll. Times are in epoch milliseconds. With
-   * `slot`, it also yields the path of that slot, if it was kept. Errors: 'overloaded', and 'topic-not-found' once the
+   * `slot`, it also yields the path of that slot, if it was kept. Errors: 'topic-not-found' once the
    * topic is deleted.
    */
   async *watch(group: GroupId, slot?: number): AsyncGenerator<readonly Episode[], never> {
-    if (this.#watchCount === WATCHES_MAX)
-      throw new SynodError('overloaded', `This broker already serves ${WATCHES_MAX} feeds of Paxos events.`, {
-        hint: 'Close one of them, or ask another broker.',
-      })
-    this.#watchCount++
-    try {
-      return yield* this.#follow(group, slot)
-    } finally {
-      this.#watchCount--
-    }
-  }
-
-  async *#follow(group: GroupId, slot: number | undefined): AsyncGenerator<readonly Episode[], never> {
     const { clock, time } = this.#options
     const collector = new Collector(slot)
     const epochMs = time.nowMs() - clock.nowMs()

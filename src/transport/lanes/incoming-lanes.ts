@@ -55,8 +55,13 @@ export class IncomingLanes {
     this.#options = options
   }
 
-  /** Turns the HTTP exchange into a lane, or throws a RequestProblem. */
-  accept(request: IncomingMessage, response: ServerResponse, laneName: string | null): void {
+  /** Turns the HTTP exchange into a lane, or throws a RequestProblem. `onProven`: the dialer has the secret. */
+  accept(
+    request: IncomingMessage,
+    response: ServerResponse,
+    laneName: string | null,
+    onProven: (peer: BrokerId) => void,
+  ): void {
     const { context, handlers, log } = this.#options
     const opening = this.#openingOf(request, laneName)
     const acceptance: Acceptance = { bootId: context.bootId, nonce: freshNonce() }
@@ -79,6 +84,7 @@ export class IncomingLanes {
         const address = announcedAddress(context.keys, opening, request.headers)
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
         this.#onProven(proven)
+        onProven(opening.from)
       },
       onHeard: () => this.#options.onHeard(opening.from),
       onEnd: (ended) => this.#onEnd(ended),

@@ -35,7 +35,12 @@ async function startBroker(t: TestContext, given?: TestIssuer, clock = new Virtu
   const options = { credentials: () => table, openTo: () => 'none' as const, clusterSecrets: () => [] }
   const authenticator = new Authenticator({ ...options, wallMs, jwts })
   const identify = (jwt: string) =>
-    authenticator.identify({ authorization: `Bearer ${jwt}`, isRelayed: false, isPrivate: true })
+    authenticator.identify({
+      authorization: `Bearer ${jwt}`,
+      address: '127.0.0.1',
+      isRelayed: false,
+      isPrivate: true,
+    })
   const put = (more: Partial<JwtIssuer> = {}) => {
     table.putIssuer({
       name: 'corp',
@@ -182,7 +187,7 @@ test('an identity survives new rules and added keys, but not another source or a
   assert.deepEqual([await resolved(identity), jwts.keyStatus('corp')], ['unauthenticated', undefined])
 })
 
-test('in a flood, two verifications run, 1,000 JWTs wait, and cached ones pass', async (t) => {
+test('in a flood, two verifications run, 750 JWTs of one address wait, and cached ones pass', async (t) => {
   const { issuer, identify, outcome } = await startBroker(t)
   const cached = issuer.jwt()
   await identify(cached)
@@ -199,7 +204,7 @@ test('in a flood, two verifications run, 1,000 JWTs wait, and cached ones pass',
   assert.ok(!(identify(cached) instanceof Promise))
   const codes = await Promise.all(flood)
   const countOf = (code: string) => codes.filter((each) => each === code).length
-  assert.deepEqual([countOf('unauthenticated'), countOf('overloaded'), running.most], [1_000, 100, 2])
+  assert.deepEqual([countOf('unauthenticated'), countOf('overloaded'), running.most], [752, 348, 2])
   assert.equal(await outcome(issuer.jwt({ jti: 'after' })), 'ok')
 })
 

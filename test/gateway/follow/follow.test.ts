@@ -8,9 +8,11 @@ import type { Topic } from '../../../src/types/topic.ts'
 import { eventually } from '../../support/eventually.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
+import { accountOf } from '../support/accounts.ts'
 import { VirtualTimers } from './virtual-timers.ts'
 
 const defaults: FollowOptions = {
+  account: accountOf(),
   ends: undefined,
   bytesMax: 4_096,
   timers: SYSTEM_CLOCK,

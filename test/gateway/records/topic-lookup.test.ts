@@ -13,11 +13,14 @@ test('pending creations are bounded, and a failed one is not cached', async () =
   const failing: ((error: Error) => void)[] = []
   ports.topics.create = () =>
     new Promise<{ topic: Topic; created: boolean }>((_resolve, reject) => failing.push(reject))
-  const under = Array.from({ length: 1_000 }, (_, index) => creator.findOrCreate(context, `t${index}`))
+  const under = Array.from({ length: 256 + 750 }, (_, index) => creator.findOrCreate(context, `t${index}`))
   const settled = Promise.allSettled(under)
   await new Promise((resolve) => setImmediate(resolve))
   await assert.rejects(creator.findOrCreate(context, 'one-more'), { code: 'overloaded' })
-  for (const fail of failing) fail(new Error('no controller'))
+  while (failing.length > 0) {
+    for (const fail of failing.splice(0)) fail(new Error('no controller'))
+    await new Promise((resolve) => setImmediate(resolve))
+  }
   assert.ok((await settled).every(({ status }) => status === 'rejected'))
   const again = creator.findOrCreate(context, 'one-more')
   await new Promise((resolve) => setImmediate(resolve))

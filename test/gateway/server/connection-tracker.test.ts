@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { test } from 'node:test'
-import { ConnectionTracker } from '../../../src/gateway/server/http-connection.ts'
+import { ConnectionTracker, type AccountedResponse } from '../../../src/gateway/server/http-connection.ts'
+import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
+import { createPools } from '../../../src/gateway/server/pools.ts'
+import { anyPlace } from '../support/accounts.ts'
 
 const STALL_MS = 60_000
 const SWEEP_MS = 1_000
@@ -10,15 +13,15 @@ const SWEEP_MS = 1_000
 test('a stalled response is closed, and a process pause restarts its timeout', (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
-  const watch = new ConnectionTracker(STALL_MS)
+  const watch = new ConnectionTracker(STALL_MS, createPools(DEFAULT_GATEWAY_OPTIONS), anyPlace)
   let isDestroyed = false
   const socket = Object.assign(new EventEmitter(), {
     bytesWritten: 100,
     writableLength: 100,
     destroy: () => (isDestroyed = true),
   })
-  const response = new EventEmitter() as ServerResponse
-  void watch.begin({ socket } as unknown as IncomingMessage, response)
+  const response = new EventEmitter() as AccountedResponse
+  watch.begin({ socket } as unknown as IncomingMessage, response)
   const pass = (forMs: number): void => {
     for (const untilMs = nowMs + forMs; nowMs < untilMs;) {
       nowMs += SWEEP_MS

@@ -6,7 +6,7 @@ import { eventually } from '../../support/eventually.ts'
 import { fakeContext, fakePorts } from '../fakes.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
-test('the long requests of a broken connection are forgotten, also a pipelined one', async (t) => {
+test('the long requests of a broken connection are forgotten, and a pipelined one never starts', async (t) => {
   const ports = fakePorts()
   const listeners: (() => void)[] = []
   t.mock.method(ports.access, 'onChange', (listener: () => void) => (listeners.push(listener), () => {}))
@@ -21,7 +21,7 @@ test('the long requests of a broken connection are forgotten, also a pipelined o
   const socket = connect(port, '127.0.0.1').resume()
   socket.write('GET /v1/topics/t/stream HTTP/1.1\r\nHost: localhost\r\n\r\n')
   socket.write('POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n')
-  await eventually(() => assert.equal(watchedCount(), 2))
+  await eventually(() => assert.equal(watchedCount(), 1))
   socket.resetAndDestroy()
   await eventually(() => assert.equal(watchedCount(), 0))
 })

@@ -30,7 +30,7 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
       waitedMax = Math.max(waitedMax, server.waitingBytes())
     }
     assert.deepEqual(quick.offsets('a'), upTo(10_000))
-    assert.ok(waitedMax > MIB, `${waitedMax} bytes waited: it was slow`)
+    assert.ok(waitedMax > MIB / 2, `${waitedMax} bytes waited: it was slow`)
     assert.ok(waitedMax < 2 * MIB, `${waitedMax} bytes waited`)
     assert.equal(server.subscribers.count, 2)
     slow.socket.resume()

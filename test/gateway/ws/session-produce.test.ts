@@ -17,7 +17,7 @@ test('stores records, byte for byte, and answers with their receipts', async (t)
     log.appends[0]?.records.map(({ value }) => Buffer.from(value).toString()),
     ['{"n": 12345678901234567890, "n" :1}', 'x'],
   )
-  assert.equal(server.budget.takenBytes, 0)
+  assert.equal(server.pools.bodies.used, 0)
 })
 
 test('a produce that fails is an error with its id, and the session continues', async (t) => {
@@ -47,13 +47,13 @@ test('produces beyond the byte budget are rejected as overloaded, and the budget
   const { server, log, client } = await startWithSession(t)
   const { held, release } = gate()
   log.beforeAppend = () => held
-  const text = 'x'.repeat(SESSION_BUDGET_BYTES * 0.4)
+  const text = 'x'.repeat(SESSION_BUDGET_BYTES * 0.3)
   for (const id of ['a', 'b', 'c']) client.send({ type: 'produce', id, topic: 't', records: [{ text }] })
   const { id, problem } = await client.next('error')
   assert.deepEqual([id, problem.code, problem.retryable], ['c', 'overloaded', true])
   release()
   await eventually(() => assert.equal(client.of('produced').length, 2))
-  assert.equal(server.budget.takenBytes, 0)
+  assert.equal(server.pools.bodies.used, 0)
 })
 
 test('a batch of which some partitions failed is partial-append, with a receipt or a problem for each record', async (t) => {
@@ -150,11 +150,11 @@ test('a produce of a closed session releases its budget and sends no response', 
   const { held, release } = gate()
   log.beforeAppend = () => held
   client.send({ type: 'produce', id: 'p', topic: 't', records: [{ text: 'x' }] })
-  await eventually(() => assert.ok(server.budget.takenBytes > 0))
+  await eventually(() => assert.ok(server.pools.bodies.used > 0))
   client.socket.terminate()
   await eventually(() => assert.equal(server.subscribers.count, 0))
   release()
-  await eventually(() => assert.equal(server.budget.takenBytes, 0))
+  await eventually(() => assert.equal(server.pools.bodies.used, 0))
   assert.equal(log.partition(topic, 0).highWatermark, 1)
   assert.deepEqual(server.errors, [])
 })

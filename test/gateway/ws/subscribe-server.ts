@@ -7,11 +7,12 @@ import { Gate } from '../../../src/gateway/gate.ts'
 import { OriginGuard } from '../../../src/gateway/server/cors.ts'
 import { type SubscribeDependencies, UpgradeHandler } from '../../../src/gateway/ws/subscribe.ts'
 import { Admission } from '../../../src/gateway/server/admission.ts'
-import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
+import { createPools } from '../../../src/gateway/server/pools.ts'
 import { LongRequests } from '../../../src/gateway/server/long-requests.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
 import { StickyPartitioner, TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { fakeContext, fakePorts } from '../fakes.ts'
+import { accountOf } from '../support/accounts.ts'
 
 export const SESSION_FRAME_BYTES = 256 * 1024
 export const SESSION_BUDGET_BYTES = 512 * 1024
@@ -27,23 +28,25 @@ export interface Received {
   readonly closed: Promise<{ readonly code: number; readonly reason: string }>
 }
 
-type Setup = Partial<SubscribeDependencies & { subscribersMax: number }>
+type Setup = Partial<SubscribeDependencies>
 
 /** A bare server on a free port that only takes subscriptions. Closed after the test. */
-export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_000, ...more }: Setup = {}) {
+export async function startSubscribeServer(t: TestContext, more: Setup = {}) {
   const ports = fakePorts()
   const errors: unknown[] = []
   let requestCount = 0
   const context = fakeContext(ports, errors)
+  const pools = createPools({
+    ...context.options,
+    inFlightBytesMax: SESSION_BUDGET_BYTES,
+    sessionUnfinishedBytesMax: UNFINISHED_BYTES,
+  })
   const gateway: GatewayContext = {
     ...context,
-    options: { ...context.options, subscribersMax, sessionFrameBytesMax: SESSION_FRAME_BYTES },
-    responses: new ByteBudget(1024 * 1024),
-    ingests: new ByteBudget(1024 * 1024),
+    options: { ...context.options, sessionFrameBytesMax: SESSION_FRAME_BYTES },
+    pools,
     longRequests: new LongRequests(ports),
   }
-  const budget = new ByteBudget(SESSION_BUDGET_BYTES)
-  const unfinished = new ByteBudget(UNFINISHED_BYTES)
   const upgrade = new UpgradeHandler({
     sessions: {
       gateway,
@@ -52,11 +55,9 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
         sticky: new StickyPartitioner(() => true),
         admission: new Admission(1_000_000),
       },
-      budget,
-      unfinished,
     },
     origins: new OriginGuard(gateway),
-    gate: new Gate(1_000),
+    gate: new Gate(),
     newRequestId: () => `request-${++requestCount}`,
     ...more,
   })
@@ -66,7 +67,10 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })
-  server.on('upgrade', (request, socket, head) => void upgrade.upgrade(request, socket, head))
+  server.on(
+    'upgrade',
+    (request, _socket, head) => void upgrade.upgrade(request, accountOf(request.socket, pools), head),
+  )
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -79,8 +83,7 @@ export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_
   })
   return {
     ports,
-    budget,
-    unfinished,
+    pools,
     subscribers: upgrade.subscribers,
     port,
     errors,

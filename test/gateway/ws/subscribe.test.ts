@@ -183,20 +183,6 @@ test('a handshake other than WebSocket version 13 gets 426 or 400', async (t) =>
   }
 })
 
-test('takes no more subscribers than its bound, and takes one again when one has left', async (t) => {
-  const { server } = await startWithTopic(t, { subscribersMax: 2 })
-  const first = await server.subscribe('t/subscribe')
-  await server.subscribe('t/subscribe')
-  assert.equal(server.subscribers.count, 2)
-  const answer = await refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe`)
-  assert.equal(answer.status, 503)
-  assert.equal(answer.problem['code'], 'overloaded')
-  assert.equal(answer.headers['retry-after'], '1')
-  first.socket.close()
-  await eventually(() => assert.equal(server.subscribers.count, 1))
-  await server.subscribe('t/subscribe')
-})
-
 test('gives up a handshake that the log keeps waiting', async (t) => {
   const timers = new VirtualTimers()
   const { server, log } = await startWithTopic(t, { timers })

@@ -3,6 +3,7 @@ import type { AddressInfo, Socket } from 'node:net'
 
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { WebSocketConnection } from '../../../src/gateway/ws/connection.ts'
+import { accountOf } from '../../gateway/support/accounts.ts'
 import { checkHandshake } from '../../../src/gateway/ws/handshake.ts'
 import { createWebSocketServer } from '../../../src/gateway/ws/web-socket-server.ts'
 
@@ -27,7 +28,7 @@ export async function startEchoServer(): Promise<EchoServer> {
     const socket = duplex as Socket
     checkHandshake(request)
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
-      const connection = new WebSocketConnection(webSocket, socket, performance.now())
+      const connection = new WebSocketConnection(webSocket, socket, performance.now(), accountOf(socket))
       connection.onMessage((data, isBinary) => {
         webSocket.send(data, { binary: isBinary })
         return 'small'

@@ -106,7 +106,12 @@ export class KeysWorkload implements Workload {
   /** Returns the principal if the broker takes the key for an administrator. */
   async #identify(broker: SimulatedBroker, key: TestedKey): Promise<Principal | undefined> {
     const { behind } = key
-    const caller = { authorization: `Bearer ${key.text}`, isRelayed: false, isPrivate: true }
+    const caller = {
+      authorization: `Bearer ${key.text}`,
+      address: '127.0.0.1',
+      isRelayed: false,
+      isPrivate: true,
+    }
     const principal = await attempt(broker, async ({ access }) => access.identify(caller))
     if (principal === undefined || !permits(principal.grants, 'admin')) return undefined
     this.#clients.context.judge.demand(

@@ -80,7 +80,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'not-enough-in-sync':
     'Fewer than `minInSync` replicas are in sync, or a replica that the request needs is lagging.',
   overloaded:
-    'A memory budget or queue is full. A WebSocket session whose frame does not fit is closed with 1013.',
+    'A queue is full, or the caller has used up its share of the `pool`. A WebSocket is closed with 1013.',
   draining:
     'The broker is shutting down. It closes WebSockets with 1001 after a `goaway` frame, otherwise with 1012.',
   internal: 'An unexpected error occurred. The broker’s log has the details under the `requestId`.',

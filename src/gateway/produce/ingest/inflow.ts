@@ -1,11 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../errors.ts'
+import type { Claim } from '../../../limits/pool.ts'
 import type { Timers } from '../../../time/clock.ts'
 import type { RequestContext } from '../../server/context.ts'
 
+/** An ingest that makes no progress for this long can be evicted from a full pool. */
+const STALLED_MS = 1_000
+
 /**
- * Reads the body of an ingest with backpressure. Reading pauses while the shared ingest budget is exhausted, the
+ * Reads the body of an ingest with backpressure. Reading pauses while the caller's share of the pool is used up, the
  * client does not read its receipts, or the caller has used up its limit.
  */
 export class Inflow {
@@ -15,9 +19,11 @@ export class Inflow {
   readonly #response: ServerResponse
   readonly #context: RequestContext
   readonly #timers: Timers
-  /** Read from the socket, and waiting for room in the budget. */
+  /** Read from the socket, and waiting for room in the pool. */
   #chunk: Buffer | undefined
-  #takenBytes = 0
+  /** Lines that are being stored leave by themselves, so it is pinned until the ingest stalls. */
+  readonly #claim: Claim
+  #evicted: SynodError | undefined
   /** When the wait for the current line or chunk began. */
   #stuckSinceMs: number | undefined
   #isOver = false
@@ -36,6 +42,7 @@ export class Inflow {
     this.#response = response
     this.#context = context
     this.#timers = timers
+    this.#claim = context.pools.ingests.claim(context.meter.holder)
     request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
     response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
     ended.addEventListener('abort', this.#wake)
@@ -48,9 +55,11 @@ export class Inflow {
 
   /**
    * Returns the next chunk, 'end', or 'none' if the caller has to wait. `heldBytes` is the size of the unfinished line.
-   * Errors: 'request-timeout' if a line does not end in time, 'overloaded' if the budget stays exhausted.
+   * Errors: 'request-timeout' if a line does not end in time, 'overloaded' if the pool stays full or evicts the ingest.
    */
   next(state: { readonly isFull: boolean; readonly heldBytes: number }): Buffer | 'none' | 'end' {
+    if (this.#evicted !== undefined) throw this.#evicted
+    this.#claim.pin()
     if (state.isFull || this.#response.writableNeedDrain || this.#isSlowed()) {
       // Time spent under backpressure does not count against a line.
       this.#stuckSinceMs = undefined
@@ -60,36 +69,32 @@ export class Inflow {
     if (chunk === null) {
       if (this.#request.readableEnded) return 'end'
       if (state.heldBytes === 0) this.#stuckSinceMs = undefined
-      else this.#checkTime('request-timeout', 'A line did not end in time.')
+      else this.#checkTime(() => lineTimeout(this.#context.options.bodyTimeoutMs))
       return 'none'
     }
-    if (!this.#context.ingests.take(chunk.byteLength)) {
+    const { ingests } = this.#context.pools
+    if (!this.#claim.take(chunk.byteLength)) {
       this.#chunk = chunk
-      this.#checkTime(
-        'overloaded',
-        `All ${this.#context.ingests.bytesMax} bytes of the ingest buffer are in use.`,
-      )
-      this.#context.ingests.onRoom(this.#wake)
+      this.#checkTime(() => ingests.overloaded())
+      ingests.onRoom(this.#wake)
       return 'none'
     }
     this.#chunk = undefined
-    this.#takenBytes += chunk.byteLength
     this.#context.meter.pay('produceBytesPerSecond', chunk.byteLength)
     if (state.heldBytes === 0 || chunk.includes(0x0a)) this.#stuckSinceMs = undefined
     return chunk
   }
 
-  /** Releases the budget of lines that were acknowledged or blank. */
+  /** Releases lines that were acknowledged or blank. */
   give(byteCount: number): void {
-    this.#takenBytes -= byteCount
-    this.#context.ingests.give(byteCount)
+    this.#claim.give(byteCount)
   }
 
   /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
-    const timers = this.#timers
-    const leftMs = this.#context.options.bodyTimeoutMs - (timers.nowMs() - (this.#stuckSinceMs ?? 0))
-    const timer = this.#stuckSinceMs === undefined ? undefined : timers.later(this.#wake, Math.max(0, leftMs))
+    // A stuck ingest looks again regularly, to time out, to become evictable, or to evict one that has stalled meanwhile.
+    const pauseMs = Math.min(STALLED_MS, this.#context.options.bodyTimeoutMs)
+    const timer = this.#stuckSinceMs === undefined ? undefined : this.#timers.later(this.#wake, pauseMs)
     await new Promise<void>((resolve) => (this.#resolve = resolve))
     timer?.cancel()
   }
@@ -99,12 +104,12 @@ export class Inflow {
     this.#resolve = undefined
   }
 
-  /** Releases the remaining budget and removes the listeners. */
+  /** Releases the remaining bytes and removes the listeners. */
   end(): void {
     if (this.#isOver) return
     this.#isOver = true
-    this.give(this.#takenBytes)
-    this.#context.ingests.offRoom(this.#wake)
+    this.#claim.release()
+    this.#context.pools.ingests.offRoom(this.#wake)
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
     this.ended.removeEventListener('abort', this.#wake)
@@ -120,17 +125,22 @@ export class Inflow {
     return this.#pause !== undefined
   }
 
-  #checkTime(code: 'request-timeout' | 'overloaded', detail: string): void {
+  #checkTime(timeout: () => SynodError): void {
     const nowMs = this.#timers.nowMs()
-    this.#stuckSinceMs ??= nowMs
-    const timeoutMs = this.#context.options.bodyTimeoutMs
-    if (nowMs - this.#stuckSinceMs < timeoutMs) return
-    throw new SynodError(code, detail, {
-      hint:
-        code === 'overloaded'
-          ? undefined
-          : `A line has ${timeoutMs} ms to end. If you sent all of it, a proxy held it back: nginx stalls a large upload ` +
-            'once receipts flow. Send it with ?receipts=false.',
+    const stuckMs = nowMs - (this.#stuckSinceMs ??= nowMs)
+    if (stuckMs >= this.#context.options.bodyTimeoutMs) throw timeout()
+    if (stuckMs < STALLED_MS) return
+    this.#claim.unpin((error) => {
+      this.#evicted = error
+      this.wake()
     })
   }
+}
+
+function lineTimeout(timeoutMs: number): SynodError {
+  return new SynodError('request-timeout', 'A line did not end in time.', {
+    hint:
+      `A line has ${timeoutMs} ms to end. If you sent all of it, a proxy held it back: nginx stalls a large upload ` +
+      'once receipts flow. Send it with ?receipts=false.',
+  })
 }

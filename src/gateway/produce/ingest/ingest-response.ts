@@ -1,16 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../errors.ts'
+import type { Claim, Pool } from '../../../limits/pool.ts'
 import { jsonLine } from '../../../types/json-line.ts'
-import type { GatewayOptions } from '../../options.ts'
 import type { Problem } from '../../problem.ts'
 import type { Timer, Timers } from '../../../time/clock.ts'
 import { abortWithProblem, sendProblem, streamHeaders } from '../../server/response.ts'
-import type { ByteBudget } from '../../server/byte-budget.ts'
+import type { RequestContext } from '../../server/context.ts'
 
-interface ResponseParts {
-  readonly options: GatewayOptions
-  readonly ingests: ByteBudget
+interface ResponseParts extends Pick<RequestContext, 'options' | 'pools' | 'account'> {
   readonly timers: Timers
   /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
   readonly wantsReceipts: boolean
@@ -32,7 +30,8 @@ export class IngestResponse {
   constructor(response: ServerResponse, parts: ResponseParts) {
     this.#response = response
     this.#parts = parts
-    if (isBehindHalfDuplexProxy(response.req)) this.#held = new HeldReceipts(parts.ingests)
+    if (isBehindHalfDuplexProxy(response.req))
+      this.#held = new HeldReceipts(parts.pools.ingests, parts.account.claim('ingests'))
   }
 
   /**
@@ -120,15 +119,16 @@ function isBehindHalfDuplexProxy({ headers }: IncomingMessage): boolean {
   )
 }
 
-/** Receipts that wait for the end of the upload. They may fill at most half of the ingest budget. */
+/** Receipts that wait for the end of the upload. They may fill at most half of the pool. */
 class HeldReceipts {
-  readonly #budget: ByteBudget
+  readonly #pool: Pool
+  readonly #claim: Claim
   #pieces: Buffer[] = []
-  #takenBytes = 0
   #isFull = false
 
-  constructor(budget: ByteBudget) {
-    this.#budget = budget
+  constructor(pool: Pool, claim: Claim) {
+    this.#pool = pool
+    this.#claim = claim
   }
 
   /** If true, stop reading lines. Receipts of lines in flight are still accepted. */
@@ -139,15 +139,12 @@ class HeldReceipts {
   add(lines: string): void {
     const piece = Buffer.from(lines)
     this.#pieces.push(piece)
-    const budget = this.#budget
-    if (budget.takenBytes + piece.length <= budget.bytesMax / 2 && budget.take(piece.length))
-      this.#takenBytes += piece.length
-    else this.#isFull = true
+    const { used, capacity } = this.#pool
+    if (used + piece.length > capacity / 2 || !this.#claim.take(piece.length)) this.#isFull = true
   }
 
   release(): readonly Buffer[] {
-    this.#budget.give(this.#takenBytes)
-    this.#takenBytes = 0
+    this.#claim.release()
     return this.#pieces.splice(0)
   }
 }

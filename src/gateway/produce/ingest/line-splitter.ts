@@ -3,6 +3,7 @@ import { withoutBom } from '../../records/json-slices.ts'
 
 const NEWLINE = 0x0a
 const NO_BYTES = Buffer.alloc(0)
+const JOINED_BYTES_MAX = 1_024
 
 /** One line of a body, without its line break and without a byte order mark (`cat a b` can put one on any line). */
 export interface SourceLine {
@@ -71,6 +72,12 @@ export class LineSplitter {
   #hold(piece: Buffer): void {
     if (piece.byteLength === 0) return
     this.#pieces.push(piece)
+    // A piece costs a hundred bytes besides its content, so a line that arrives byte by byte is joined as it grows.
+    while (
+      this.#pieces.length > 1 &&
+      this.#pieces.at(-2)!.byteLength + this.#pieces.at(-1)!.byteLength <= JOINED_BYTES_MAX
+    )
+      this.#pieces.push(Buffer.concat(this.#pieces.splice(-2)))
     this.#heldBytes += piece.byteLength
     if (this.#heldBytes <= this.#lineBytesMax) return
     const number = this.#count + 1

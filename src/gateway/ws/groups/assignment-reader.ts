@@ -83,6 +83,7 @@ export class AssignmentReader<Position extends ReadPosition> {
     const { gateway, timers } = this.#context
     const starts = new Map([...positions].map(([partition, { sentOffset }]) => [partition, sentOffset]))
     const follower = new TopicFollower(gateway.ports.log, this.#topic, starts, {
+      account: this.#context.account,
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
       // A member works on its partitions in parallel, so the backlog of one must not fill its buffer.
@@ -108,7 +109,7 @@ export class AssignmentReader<Position extends ReadPosition> {
   async #send(chunk: Chunk, positions: ReadonlyMap<number, Position>): Promise<void> {
     const position = positions.get(chunk.partition)!
     const { partition, source, fence, nextOffset, attempt } = position.assignment
-    await READER_SCHEDULER.enter(chunk.byteLength)
+    await READER_SCHEDULER.enter(chunk.byteLength, this.#context.account.turn)
     while (position.sentOffset < chunk.nextOffset) {
       const allowance = await this.#outbox.allowance()
       if (allowance === undefined || !this.#outbox.isOpen || this.#positions !== positions) return

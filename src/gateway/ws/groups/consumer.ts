@@ -2,6 +2,7 @@ import type { Failure, GroupRef, LeasedRecord } from '../../../types/consumer-gr
 import type { RecordId } from '../../../types/group-status.ts'
 import type { ServerFrame } from '../session/session-frames.ts'
 import type { Timers } from '../../../time/clock.ts'
+import type { ConnectionAccount } from '../../server/connection-account.ts'
 import type { GatewayContext } from '../../server/context.ts'
 
 /** A record as a group subscription sends it. */
@@ -75,6 +76,7 @@ export interface Consumer {
 
 export interface ConsumerContext {
   readonly gateway: Pick<GatewayContext, 'ports' | 'options' | 'closing'>
+  readonly account: ConnectionAccount
   readonly timers: Timers
   readonly group: GroupRef
   readonly isAutoAck: boolean

@@ -155,6 +155,7 @@ export class GroupSubscription implements LeaseHolder {
     const { gateway, timers, isAutoAck, connection, pings, output, onFailed } = this.#options
     return {
       gateway,
+      account: connection.account,
       timers,
       group,
       isAutoAck,

@@ -138,7 +138,7 @@ export class QueueConsumer implements Consumer {
     const expiresAtMs = timers.nowMs() + leaseMs
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#meanRecordBytes = bytes / records.length
-    await READER_SCHEDULER.enter(bytes)
+    await READER_SCHEDULER.enter(bytes, this.#context.account.turn)
     if (!this.#outbox.isOpen || !this.#isClientAlive()) {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return

@@ -3,6 +3,7 @@ import { ANONYMOUS, isStranger, type Principal } from '../../../access/principal
 import { refusal } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import type { Meter } from '../../../limits/meter.ts'
+import type { Claim } from '../../../limits/pool.ts'
 import type { Timer, Timers } from '../../../time/clock.ts'
 import type { GatewayContext } from '../../server/context.ts'
 import { CLOSE_CODE, closeCodeOf } from '../close-code.ts'
@@ -22,8 +23,6 @@ export interface SessionAccessOptions {
   readonly meter: Meter
   /** The facts of the connection, for the credentials of `auth` frames. */
   readonly caller: Caller
-  /** The broker's sessions that have not authenticated yet. */
-  readonly waiting: Set<unknown>
   readonly send: (frame: ServerFrame) => void
   readonly sendError: (error: unknown, about: { readonly id: string }) => void
   /** The session may begin. Called once. */
@@ -42,6 +41,8 @@ export class SessionAccess {
   #principal: Principal
   #isAdmitted = false
   #isEnded = false
+  /** Its place among the sessions that have not authenticated yet. */
+  #waiting: Claim | undefined
   #deadline: Timer | undefined
   #unwatch: (() => void) | undefined
 
@@ -72,7 +73,7 @@ export class SessionAccess {
   end(): void {
     this.#isEnded = true
     this.#deadline?.cancel()
-    this.#options.waiting.delete(this)
+    this.#waiting?.release()
     this.#unwatch?.()
   }
 
@@ -102,8 +103,9 @@ export class SessionAccess {
   }
 
   #awaitAuth(): void {
-    const { connection, timers, waiting, onLost } = this.#options
-    waiting.add(this)
+    const { connection, timers, onLost } = this.#options
+    this.#waiting = connection.account.claim('waitingSessions')
+    connection.account.grow(this.#waiting, 1)
     connection.limitInput(AUTH_BYTES_MAX, () => this.rejectOversized())
     // The network may be to blame, so the close code lets the client try again.
     this.#deadline = timers.later(() => {
@@ -134,7 +136,7 @@ export class SessionAccess {
 
   /** Errors: those of `LongRequests.add`. They leave the session as it was. */
   #become(principal: Principal): void {
-    const { gateway, connection, waiting, send, onChanged, onAdmitted, onRenewed } = this.#options
+    const { gateway, connection, send, onChanged, onAdmitted, onRenewed } = this.#options
     const unwatch = gateway.longRequests.add(principal, {
       kind: 'stream',
       meter: this.#options.meter,
@@ -148,9 +150,10 @@ export class SessionAccess {
     })
     this.#unwatch?.()
     this.#unwatch = unwatch
+    connection.account.identify(this.#options.meter.holder)
     if (this.#isAdmitted) return onRenewed()
     this.#isAdmitted = true
-    waiting.delete(this)
+    this.#waiting?.release()
     connection.unlimitInput()
     onAdmitted()
   }

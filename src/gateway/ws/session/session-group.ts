@@ -1,4 +1,5 @@
 import { SynodError } from '../../../errors.ts'
+import type { Claim } from '../../../limits/pool.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { fieldError } from '../../records/batch-body.ts'
 import { recordIdText } from '../../records/group-fields.ts'
@@ -78,17 +79,16 @@ export class SessionGroup extends GroupSubscription {
 
   /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
   async handleAck(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): Promise<void> {
-    const { parts, send, onFailed } = this.#options
+    const { connection, send, onFailed } = this.#options
     const { sid } = frame
     if (this.mode === undefined)
       throw new SynodError('not-found', `The subscription '${sid}' is not active.`, {
         hint: 'Send acks after `subscribed` and before `unsubscribe`.',
       })
     const ack = readAck(frame, this.mode)
-    const bytes = frameBytes + ACK_OVERHEAD_BYTES
-    const isAdmitted = parts.budget.take(bytes)
+    let claim: Claim | undefined
     try {
-      if (!isAdmitted) throw new SynodError('overloaded', 'This broker has too many pending requests.')
+      claim = connection.account.take('bodies', frameBytes + ACK_OVERHEAD_BYTES)
       const { lost, leaseMs } = await this.ack(ack)
       if (frame.type === 'ack' && frame.id !== undefined)
         send({ type: 'acked', id: frame.id, sid, lost: [...new Set(lost.map(recordIdText))], leaseMs })
@@ -97,7 +97,7 @@ export class SessionGroup extends GroupSubscription {
       if (error instanceof SynodError && error.code === 'overloaded') onFailed(error)
       throw error
     } finally {
-      if (isAdmitted) parts.budget.give(bytes)
+      claim?.release()
     }
   }
 }

@@ -3,7 +3,6 @@ import { draining } from '../../problem.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { PlacedDraft, ProduceParts } from '../../records/append.ts'
 import { findTopicFor, storeBatch } from '../../records/store-batch.ts'
-import type { ByteBudget } from '../../server/byte-budget.ts'
 import type { GatewayContext, RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import type { SessionCodec } from './session-codec.ts'
@@ -60,7 +59,8 @@ export class SessionProduces {
     const { parts, codec, connection, sendError } = this.#options
     const { admission } = parts.produce
     if (this.#whenFinished !== undefined) return sendError(draining(), { id }, false)
-    if (this.#count === PRODUCES_MAX || !parts.budget.take(data.length)) {
+    const claim = context.pools.bodies.claim(context.meter.holder)
+    if (this.#count === PRODUCES_MAX || !claim.take(data.length)) {
       sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id }, false)
       return
     }
@@ -83,7 +83,7 @@ export class SessionProduces {
     } finally {
       this.#count--
       leave?.()
-      parts.budget.give(data.length)
+      claim.release()
       if (this.#count === 0) this.#becameIdle()
     }
   }
@@ -131,8 +131,4 @@ export class SessionProduces {
 export interface SessionParts {
   readonly gateway: GatewayContext
   readonly produce: ProduceParts
-  /** For produce frames that are not yet stored. */
-  readonly budget: ByteBudget
-  /** For partially received messages. */
-  readonly unfinished: ByteBudget
 }

@@ -118,6 +118,7 @@ export class SessionSubscription {
     this.#credit = before?.flow.credit ?? this.#credit
     const { ports, timers, connection, fanOut } = this.#options
     const follower = new TopicFollower(ports.log, topic, starts, {
+      account: connection.account,
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
       timers,

@@ -18,12 +18,11 @@ import { SessionProduces, type SessionParts } from './session-produces.ts'
 import { SUBPROTOCOLS } from './session-protocol.ts'
 import { SUBSCRIPTIONS_MAX, SubscriptionTable } from './subscription-table.ts'
 import type { ServedSocket } from '../simple-session.ts'
-import type { UnfinishedMessage } from '../unfinished-message.ts'
 
 export const SESSION_PATH = '/v1/ws'
 const HEARTBEAT_MS = 15_000
 
-export interface SessionOptions extends Pick<SessionAccessOptions, 'meter' | 'caller' | 'waiting'> {
+export interface SessionOptions extends Pick<SessionAccessOptions, 'meter' | 'caller'> {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   /** The client offered only unsupported subprotocols. It gets an error as a text frame. */
@@ -43,7 +42,6 @@ export class Session implements ServedSocket {
   readonly #access: SessionAccess
   readonly #subscriptions: SubscriptionTable
   readonly #produces: SessionProduces
-  #unfinished: UnfinishedMessage | undefined
   #latestContext: RequestContext | undefined
   #hasFailed = false
   #heartbeatAtMs: number
@@ -52,14 +50,17 @@ export class Session implements ServedSocket {
     this.#connection = connection
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, timers, meter, caller, waiting } = options
+    const { parts, codec, timers, meter, caller } = options
+    connection.account.onEvicted = (error) => {
+      this.#giveUp(error, CLOSE_CODE.TRY_LATER)
+      connection.evict()
+    }
     this.#access = new SessionAccess({
       gateway: parts.gateway,
       connection,
       timers,
       meter,
       caller,
-      waiting,
       send: (frame) => this.#send(frame),
       sendError: (error, about) => {
         this.#auditError('frame:auth', error)
@@ -109,7 +110,6 @@ export class Session implements ServedSocket {
       await closed
       return
     }
-    this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#closeOverloaded())
     this.#connection.onMessage((data, isBinary) => this.#take(data, isBinary))
     this.#access.start()
     const hasLeft = await closed
@@ -154,6 +154,7 @@ export class Session implements ServedSocket {
       peer,
       principal,
       meter,
+      account: this.#connection.account,
     }
     return (this.#latestContext = { ...parts.gateway, ...request, rule: 'anyone' })
   }
@@ -185,17 +186,12 @@ export class Session implements ServedSocket {
     if (this.#connection.isOpen) this.#connection.write([this.#options.codec.frame(frame)])
   }
 
-  /** A stalled message must not occupy the shared budget forever. */
+  /** A stalled message must not occupy its pool forever. */
   #checkUnfinished(nowMs: number): void {
     const timeoutMs = this.#options.parts.gateway.options.bodyTimeoutMs
-    if (this.#unfinished?.isLate(nowMs, timeoutMs) !== true) return
+    if (!this.#connection.unfinished.isLate(nowMs, timeoutMs)) return
     const detail = `A frame did not end within ${timeoutMs} ms.`
     this.#giveUp(new SynodError('request-timeout', detail), CLOSE_CODE.FAILED)
-  }
-
-  #closeOverloaded(): void {
-    const detail = `All ${this.#options.parts.unfinished.bytesMax} bytes for incoming frames are in use.`
-    this.#giveUp(new SynodError('overloaded', detail), CLOSE_CODE.TRY_LATER)
   }
 
   #giveUp(error: SynodError, code: number): void {

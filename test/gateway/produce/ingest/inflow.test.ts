@@ -70,7 +70,7 @@ test('a client that does not read its receipts is not read from, and gets them a
 })
 
 test('all ingests share one budget, and wait while it is exhausted', async (t) => {
-  const ingestBytesMax = 2 * CHUNK_BYTES
+  const ingestBytesMax = 3 * CHUNK_BYTES
   const { gateway, url, ports } = await openGateway(t, { ingestBytesMax })
   for (const name of ['a', 'b', 'c']) ports.topics.add(name)
   const { held, release } = gate()

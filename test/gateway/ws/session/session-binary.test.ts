@@ -187,7 +187,7 @@ test('bytes come back as they were stored, with no base64 on their way, whatever
       ['text', 0, undefined, undefined],
     ],
   )
-  assert.equal(server.budget.takenBytes, 0)
+  assert.equal(server.pools.bodies.used, 0)
 })
 
 test('a record above the copy limit is written in pieces and arrives whole', async (t) => {

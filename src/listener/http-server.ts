@@ -1,0 +1,63 @@
+import {
+  createServer,
+  IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerOptions,
+} from 'node:http'
+import type { Socket } from 'node:net'
+
+/**
+ * The class of requests for a server that chooses which upgrades it takes. Node 20 has no option for that: it takes every
+ * request with an Upgrade header away from its parser, including the offer of HTTP/2 that some clients always send. But it asks
+ * the request first, and serves it normally if `upgrade` is false. It then ignores further requests in the same socket
+ * read, as newer versions do: a client must wait for the answer to its offer (RFC 9110, 7.8).
+ *
+ * Node also parses all requests of one socket read at once, up to 2,000, even if the first has ended the connection. It stops
+ * only at an upgrade, so a request on a destroyed socket claims to be one. An `upgrade` listener must expect such sockets.
+ */
+export function requestClass(takesUpgrade: (request: IncomingMessage) => boolean): typeof IncomingMessage {
+  // These fields cannot be private: Node's constructor sets `upgrade` before they would exist.
+  return class extends IncomingMessage {
+    declare isUpgradeOffered: boolean | null
+    declare isUpgradeTaken: boolean | undefined
+
+    /** Node asks again after parsing, and must get the same answer. */
+    get upgrade(): boolean {
+      return (this.isUpgradeTaken ??=
+        this.socket.destroyed || (this.isUpgradeOffered === true && takesUpgrade(this)))
+    }
+
+    set upgrade(isOffered: boolean | null) {
+      this.isUpgradeOffered = isOffered
+      this.isUpgradeTaken ??= undefined
+    }
+  }
+}
+
+const BAD_REQUEST = 'HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'
+
+/**
+ * A server for one request per connection. A second request ends the connection, as do invalid HTTP and headers that time out.
+ * It never waits for a client to close its side.
+ */
+export function createSingleRequestServer(options: ServerOptions, handle: RequestListener): Server {
+  const used = new WeakSet<Socket>()
+  class SingleRequest extends requestClass(() => false) {
+    constructor(socket: Socket) {
+      super(socket)
+      if (used.has(socket)) socket.destroy()
+      used.add(socket)
+    }
+  }
+  const server = createServer({ ...options, IncomingMessage: SingleRequest }, (request, response) => {
+    response.shouldKeepAlive = false
+    handle(request, response)
+  })
+  server.on('clientError', (_error, socket: Socket) => {
+    // After a request has begun, these bytes could land in the middle of its response.
+    if (socket.writable && socket.bytesWritten === 0) socket.write(BAD_REQUEST)
+    socket.destroySoon()
+  })
+  return server
+}
