@@ -47,6 +47,7 @@ class FakeFollower {
 
 /** A socket whose bytes leave when the test says so. */
 class FakeConnection {
+  readonly account = { turn: 'reader' }
   readonly isOpen = true
   #onFlushed: (() => void)[] = []
   #hasRoom = true

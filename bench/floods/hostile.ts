@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ATTACKS } from '../test/system/abuse/attacks.ts'
-import { Siege } from '../test/system/abuse/siege.ts'
-import { benchOptions } from './support/options.ts'
-import { MemoryWatch, mib } from './support/processes.ts'
-import { withCluster } from './support/run.ts'
+import { ATTACKS } from '../../test/system/abuse/attacks.ts'
+import { Siege } from '../../test/system/abuse/siege.ts'
+import { benchOptions } from '../support/options.ts'
+import { MemoryWatch, mib } from '../support/processes.ts'
+import { withCluster } from '../support/run.ts'
 
 /**
  * Can hostile connections harm a modest caller? They send, hold and stall at one of three brokers in every way of attacks.ts, as

@@ -1,8 +1,8 @@
-import { call, json } from '../test/system/api.ts'
-import { httpLoad, produceLoad } from './support/http-load.ts'
-import { OpenLoadRun, type OpenLoadResult } from './support/open-load.ts'
-import { benchOptions } from './support/options.ts'
-import { withCluster } from './support/run.ts'
+import { call, json } from '../../test/system/api.ts'
+import { httpLoad, produceLoad } from '../support/http-load.ts'
+import { OpenLoadRun, type OpenLoadResult } from '../support/open-load.ts'
+import { benchOptions } from '../support/options.ts'
+import { withCluster } from '../support/run.ts'
 
 /**
  * Does a flood crowd out a modest caller? Measures a broker's peak, then three keys together offer `--times` that rate,
