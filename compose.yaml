@@ -13,6 +13,8 @@ x-container: &container
 
 x-settings: &settings
   SYNOD_SEEDS: 1=broker-1:9080,2=broker-2:9080,3=broker-3:9080
+  # Set it in .env after the first start, so that brokers without their volumes form no new cluster.
+  SYNOD_CLUSTER_ID: ${SYNOD_CLUSTER_ID:-}
   SYNOD_CLUSTER_SECRET_FILE: /etc/synod/secret
   SYNOD_PUBLIC_HOST: 0.0.0.0
   SYNOD_PUBLIC_TLS_CERT_FILE: /etc/synod/tls.pem

@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events'
 import { IncompatibleVersionError } from './types/feature-level.ts'
 import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
+import { isLoopback } from './types/loopback.ts'
 import { Composition } from './broker/composition.ts'
 import { describeAccessMetrics, describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
@@ -105,6 +106,7 @@ class Broker implements RunningBroker {
     const warn = (sentence: string) => logger.warn({}, sentence)
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
+      expectedClusterId: config.clusterId,
       canBeRebuilt: (clusterId) =>
         findWorkingCluster({ ...bootstrapCalls(config, secrets), seeds, clusterId, warn }),
       warn,
@@ -248,6 +250,11 @@ class Broker implements RunningBroker {
     const { clusterId } = this.#composition.ports.cluster
     if (this.#composition.ports.cluster.health().ready)
       this.#logger.info({ clusterId, url: this.publicUrl }, 'The broker is ready.')
+    if (this.#config.clusterId === undefined && !isLoopback(this.#config.public.host))
+      this.#logger.info(
+        {},
+        `Set clusterId to ${clusterId}, so that brokers without their data never form a new cluster.`,
+      )
     this.#markReady()
   }
 

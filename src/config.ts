@@ -1,10 +1,18 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
 import type { ZodError } from 'zod'
-import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
+import {
+  budgetWithin,
+  bytesOfSize,
+  MEMORY_BYTES_MIN,
+  memoryLimitBytes,
+  memoryShares,
+  sizeText,
+  type MemoryShares,
+} from './config/memory.ts'
 import { checkEncryption, checkPortsDiffer, checkTls } from './config/network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
-import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
+import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './config/sentences.ts'
 import { isNetwork, parseSeed, readSecrets, type Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import type { LevelRange } from './types/feature-level.ts'
@@ -39,6 +47,8 @@ export interface ConfigInput {
   readonly env: Readonly<Record<string, string | undefined>>
   /** By path: `{ 'public.port': '8080' }`. */
   readonly flags: Readonly<Record<string, string | boolean | undefined>>
+  /** Default: the limit of this process's container. */
+  readonly memoryLimitBytes?: number
 }
 
 export interface LoadedConfig {
@@ -47,23 +57,40 @@ export interface LoadedConfig {
   readonly settings: Settings
   /** Where each setting came from, by path. */
   readonly sources: ReadonlyMap<string, ConfigSource>
+  /** What was ignored or changed, for the operator. */
+  readonly warnings: readonly string[]
 }
 
-/** SYNOD_ variables that are not broker settings. */
-const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_KEY', 'SYNOD_KEY_FILE', 'SYNOD_CA_FILE'])
-/** Kubernetes sets these in every pod if a service is named 'synod'. */
-const KUBERNETES_VARIABLE = /^SYNOD_(SERVICE_(HOST|PORT)|PORT)(_|$)/
+/** For a Service named 'synod-public', Kubernetes sets SYNOD_PUBLIC_PORT to such an address in every pod. */
+const SERVICE_LINK = /^(tcp|udp|sctp):\/\/.*:\d+$/
 
 /**
  * Loads a broker's settings. Precedence: flags, environment, file, defaults. Throws 'invalid-config' with one line per
  * problem.
  */
 export function loadConfig(input: ConfigInput): LoadedConfig {
-  const { raw, sources, problems } = gather(input)
+  const { raw, sources, problems, warnings } = gather(input)
   const parsed = SCHEMA.safeParse(raw)
   if (!parsed.success) problems.push(...sentencesOf(parsed.error, raw))
-  if (parsed.data === undefined || problems.length > 0) throw invalid(problems)
-  return { config: check(parsed.data), settings: parsed.data, sources }
+  // A misspelled variable may be the cause of a problem.
+  if (parsed.data === undefined || problems.length > 0) throw invalid([...warnings, ...problems])
+  const limitBytes = input.memoryLimitBytes ?? memoryLimitBytes()
+  const settings = { ...parsed.data, memory: memoryWithin(limitBytes, parsed.data.memory) }
+  if (settings.memory !== parsed.data.memory && sources.get('memory') !== 'default')
+    warnings.push(
+      `memory ${parsed.data.memory} does not fit the container's limit of ${sizeText(limitBytes)}, so the broker uses ${settings.memory}. Lower the setting or raise the limit.`,
+    )
+  return { config: check(settings, warnings), settings, sources, warnings }
+}
+
+/** Lowers the setting instead of rejecting it, so that a broker still starts after its limit was reduced. */
+function memoryWithin(limitBytes: number, memory: string): string {
+  const budget = budgetWithin(limitBytes)
+  if (budget < MEMORY_BYTES_MIN)
+    throw invalid([
+      `The container's memory limit of ${sizeText(limitBytes)} is too low: a broker needs at least 160MiB.`,
+    ])
+  return (bytesOfSize(memory) ?? 0) > budget ? sizeText(budget) : memory
 }
 
 /**
@@ -89,6 +116,7 @@ function sentencesOf({ issues }: ZodError, raw: unknown): string[] {
 function gather(input: ConfigInput) {
   const fields = configFields()
   const problems: string[] = []
+  const warnings: string[] = []
   const sources = new Map<string, ConfigSource>(fields.map((field) => [field.path, 'default']))
   const raw = input.file === undefined ? {} : readFile(input.file)
 
@@ -96,13 +124,14 @@ function gather(input: ConfigInput) {
   for (const [name, text] of Object.entries(input.env)) {
     // Shells and containers use an empty variable to mean 'not set'.
     if (!name.startsWith('SYNOD_') || text === undefined || text === '') continue
+    if (name.endsWith('_PORT') && SERVICE_LINK.test(text)) continue
     const field = fields.find((each) => each.variable === name)
     if (field !== undefined) {
       setAt(raw, field.path, valueOfText(field.path, text))
       sources.set(field.path, 'environment')
-    } else if (!OTHER_VARIABLES.has(name) && !KUBERNETES_VARIABLE.test(name)) {
+    } else {
       const known = fields.map((each) => each.variable)
-      problems.push(`The environment variable ${name} is not known${didYouMean(name, known)}.`)
+      warnings.push(...warningsOfVariable(name, known))
     }
   }
   for (const [path, value] of Object.entries(input.flags)) {
@@ -114,11 +143,11 @@ function gather(input: ConfigInput) {
     setAt(raw, path, typeof value === 'boolean' ? value : valueOfText(path, value))
     sources.set(path, 'flag')
   }
-  return { raw, sources, problems }
+  return { raw, sources, problems, warnings }
 }
 
 /** Checks the rules that involve several settings. */
-function check(settings: Settings): BrokerConfig {
+function check(settings: Settings, warnings: readonly string[]): BrokerConfig {
   const problems: string[] = []
   const report = (problem: string): void => void problems.push(problem)
   const id = brokerId(settings.brokerId)
@@ -167,7 +196,7 @@ function check(settings: Settings): BrokerConfig {
   const memoryBytes = bytesOfSize(settings.memory)
   if (memoryBytes === undefined) report(`memory '${settings.memory}' is not a size such as 512MiB or 2GiB.`)
   else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)
-  if (problems.length > 0) throw invalid(problems)
+  if (problems.length > 0) throw invalid([...warnings, ...problems])
 
   const { clusterSecret: _text, ...rest } = settings
   return {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { randomUUID } from 'node:crypto'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
@@ -234,4 +235,50 @@ test('a broker that returns at another address restores the majority while a sec
   await one.stop()
   ports[1] = (await freePorts(1, '127.0.0.1', new Set(ports)))[0]!
   await acceptsRecords(await run(1), two)
+})
+
+async function clusterIdOf(broker: RunningBroker): Promise<string> {
+  await broker.ready
+  return (await json(await fetch(`${broker.publicUrl}/v1/cluster`)))['id'] as string
+}
+
+test('with clusterId, a single broker refuses an empty folder and the folder of another cluster', async (t) => {
+  const { folder, start } = scene(t)
+  const [home, empty] = [folder(), folder()]
+  const first = await start(home)
+  const clusterId = await clusterIdOf(first)
+  await first.stop()
+  await assert.rejects(start(empty, { clusterId }), /holds no data of cluster .* Mount the volume/)
+  assert.deepEqual(readdirSync(empty), [])
+  const foreign = new RegExp(`belongs to cluster ${clusterId}, but the setting clusterId is`)
+  await assert.rejects(start(home, { clusterId: randomUUID() }), foreign)
+  rmSync(join(home, 'store.json'))
+  await assert.rejects(start(home, { clusterId: randomUUID() }), foreign)
+  assert.equal(await clusterIdOf(await start(home, { clusterId })), clusterId)
+})
+
+test('with clusterId, an empty broker forms no cluster and joins only its own', async (t) => {
+  const { folder, start } = scene(t)
+  const ports = await freePorts(2, '127.0.0.1', new Set())
+  const seeds = `1=127.0.0.1:${ports[0]},2=127.0.0.1:${ports[1]}`
+  const startAs = (id: number, data: string, flags = {}) =>
+    start(data, { brokerId: String(id), 'internal.port': String(ports[id - 1]), seeds, ...flags })
+  const waits = (broker: RunningBroker, reason: RegExp) =>
+    eventually(async () => assert.match(await (await fetch(`${broker.publicUrl}/readyz`)).text(), reason))
+  const home = folder()
+  const founder = await startAs(1, home, { seeds: '' })
+  const clusterId = await clusterIdOf(founder)
+  const stranger = await startAs(2, folder(), { clusterId: randomUUID() })
+  await waits(stranger, /but broker 1 belongs to cluster .* does not join it/)
+  await Promise.all([founder.stop(), stranger.stop()])
+
+  // One broker with the setting is enough to keep the others from forming a cluster.
+  const second = await startAs(2, folder(), { clusterId })
+  await waits(second, /Waiting for a member of cluster .* check that the volumes are mounted/)
+  const withoutVolume = await startAs(1, folder())
+  await waits(withoutVolume, /Waiting for broker 2, which .* expects an existing cluster/)
+  await withoutVolume.stop()
+
+  await startAs(1, home, { clusterId })
+  assert.equal(await clusterIdOf(second), clusterId)
 })

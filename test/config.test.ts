@@ -9,7 +9,13 @@ import { tempDir } from './support/temp-dir.ts'
 const SECRET = 'ab'.repeat(32)
 
 function load(input: Partial<ConfigInput>): LoadedConfig {
-  return loadConfig({ file: undefined, env: {}, flags: { brokerId: '1' }, ...input })
+  return loadConfig({
+    file: undefined,
+    env: {},
+    flags: { brokerId: '1' },
+    memoryLimitBytes: Infinity,
+    ...input,
+  })
 }
 
 /** The sentences with which loading fails. */
@@ -93,20 +99,24 @@ describe('unknown names', () => {
     ])
   })
 
-  test('rejects an unknown SYNOD_ variable and suggests a similar one', () => {
-    assert.deepEqual(problems({ env: { SYNOD_BROKERID: '1' } }), [
-      'The environment variable SYNOD_BROKERID is not known (did you mean SYNOD_BROKER_ID?).',
+  test('warns of a SYNOD_ variable that resembles a setting', () => {
+    const env = { SYNOD_CLUSTERID: 'x', SYNOD_SEED: 'x', SYNOD_DATA_DIR: '/data' }
+    assert.deepEqual(load({ env }).warnings, [
+      'The environment variable SYNOD_CLUSTERID is not a setting, so it is ignored (did you mean SYNOD_CLUSTER_ID?).',
+      'The environment variable SYNOD_SEED is not a setting, so it is ignored (did you mean SYNOD_SEEDS?).',
+      'The environment variable SYNOD_DATA_DIR is not a setting, so it is ignored (did you mean SYNOD_DATA_FOLDER?).',
     ])
   })
 
-  test('ignores command variables and Kubernetes service variables', () => {
-    const env = {
-      SYNOD_URL: 'http://x',
-      SYNOD_PORT: 'tcp://10.0.0.1:80',
-      SYNOD_SERVICE_HOST: '10.0.0.1',
-      SYNOD_PORT_80_TCP: 'x',
-    }
-    assert.equal(load({ env }).config.brokerId, 1)
+  test('ignores the variables of applications, of commands and of Kubernetes services', () => {
+    const names =
+      'URL KEY KEY_FILE CA_FILE TOPIC GROUP TOKEN HOST PARTITION RECORD_KEY SERVICE_HOST PUBLIC_SERVICE_PORT'
+    const links = 'PORT PORT_8080_TCP PUBLIC_PORT INTERNAL_PORT MANAGEMENT_PORT'
+    const env = Object.fromEntries([
+      ...names.split(' ').map((name) => [`SYNOD_${name}`, 'x'] as const),
+      ...links.split(' ').map((name) => [`SYNOD_${name}`, 'tcp://10.0.0.1:8080'] as const),
+    ])
+    assert.deepEqual(load({ env }), load({}))
   })
 
   test('does not take a name of the object prototype for a setting', (t) => {
@@ -122,6 +132,29 @@ describe('memory', () => {
     assert.equal(shares.tailCacheBytes, 4 * 2 ** 20)
     assert.equal(shares.bodyBytesMax, 16 * 2 ** 20)
     assert.equal(load({}).config.memory.tailCacheBytes, 8 * 2 ** 20)
+  })
+
+  test("stays within 80 % of a container's limit", () => {
+    const within = (limitMib: number, memory?: string) => {
+      const { config, settings, warnings } = load({
+        flags: { brokerId: '1', memory },
+        memoryLimitBytes: limitMib * 2 ** 20,
+      })
+      assert.deepEqual(
+        config.memory,
+        load({ flags: { brokerId: '1', memory: settings.memory } }).config.memory,
+      )
+      return [settings.memory, ...warnings]
+    }
+    assert.deepEqual(within(512), ['409MiB'])
+    assert.deepEqual(within(160), ['128MiB'])
+    assert.deepEqual(within(8192), ['1GiB'])
+    assert.deepEqual(within(2560, '2GiB'), ['2GiB'])
+    assert.deepEqual(within(512, '2GiB'), [
+      '409MiB',
+      "memory 2GiB does not fit the container's limit of 512MiB, so the broker uses 409MiB. Lower the setting or raise the limit.",
+    ])
+    assert.throws(() => within(159), /limit of 159MiB is too low: a broker needs at least 160MiB/)
   })
 
   test('rejects an invalid or too small size', () => {

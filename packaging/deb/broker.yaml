@@ -3,6 +3,7 @@
 brokerId: 1
 dataFolder: /var/lib/synod
 clusterSecretFile: /etc/synod/secret
+# After the first start, add clusterId with the id that 'synod cluster' shows. Without its disk, the broker then forms no new cluster.
 
 # For a cluster of several machines, do this before the first start:
 #

@@ -1,14 +1,18 @@
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { makeFolder, readText } from '../storage/folder.ts'
 import { parseIdentity } from '../storage/identity.ts'
 import { LevelLogStore, type LevelStoreOptions } from '../storage/leveldb/level-log-store.ts'
+import type { StoreIdentity } from '../storage/log-store.ts'
 import { NotesOnDisk } from '../storage/notes.ts'
 import { setStoreAside } from '../storage/recovery/set-aside.ts'
-import { DamagedStoreError } from '../storage/storage-errors.ts'
+import { DamagedStoreError, DataFolderError } from '../storage/storage-errors.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {
   /** A single broker cannot rebuild its data, so its damaged store is never replaced. */
   readonly hasPeers: boolean
+  /** The setting `clusterId`. */
+  readonly expectedClusterId?: string | undefined
   /** Whether the cluster works without this store. `clusterId` is undefined if the store's identity is unreadable. */
   canBeRebuilt(clusterId: string | undefined): Promise<boolean>
   warn(sentence: string): void
@@ -17,12 +21,48 @@ export interface OpenStoreOptions extends LevelStoreOptions {
 /**
  * Opens a broker's store. A store that is unusable or fenced is set aside and replaced by an empty one, which cannot
  * vote until the controller admits it. That happens only if the cluster works without this broker, because the same
- * damage may have hit every broker. Errors: as `LevelLogStore.open`.
+ * damage may have hit every broker. Errors: as `LevelLogStore.open`, and `DataFolderError` if the folder does not
+ * hold the expected cluster.
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<LevelLogStore> {
-  const { hasPeers, canBeRebuilt, warn, ...storeOptions } = options
   await makeFolder(folder)
   const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
+  // Checked before the store is opened, so that a wrong folder is neither formatted nor set aside.
+  if (present !== undefined || !existsSync(join(folder, 'journal')))
+    checkCluster(folder, present?.clusterId ?? '', options)
+  const store = await openOrReplace(folder, present, options)
+  try {
+    // Without store.json, only the journal names the cluster.
+    checkCluster(folder, store.identity.clusterId, options)
+  } catch (error) {
+    await store.close()
+    throw error
+  }
+  return store
+}
+
+function checkCluster(
+  folder: string,
+  found: string,
+  { expectedClusterId: expected, hasPeers }: OpenStoreOptions,
+): void {
+  if (expected === undefined || found === expected) return
+  if (found !== '')
+    throw new DataFolderError(
+      `The data folder ${folder} belongs to cluster ${found}, but the setting clusterId is ${expected}. Mount the right volume, or correct dataFolder or clusterId.`,
+    )
+  if (!hasPeers)
+    throw new DataFolderError(
+      `The data folder ${folder} holds no data of cluster ${expected} (the setting clusterId), and there is no seed to copy it from. Mount the volume, or restore a backup. To give up the data and form a new cluster, remove clusterId.`,
+    )
+}
+
+async function openOrReplace(
+  folder: string,
+  present: StoreIdentity | undefined,
+  options: OpenStoreOptions,
+): Promise<LevelLogStore> {
+  const { hasPeers, expectedClusterId, canBeRebuilt, warn, ...storeOptions } = options
   let damage = hasPeers ? await fencedReason(folder, present?.storeId) : undefined
   try {
     if (damage === undefined) return await LevelLogStore.open(folder, storeOptions)
@@ -30,7 +70,7 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
     if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
     damage = error.message
   }
-  if (!(await canBeRebuilt(present?.clusterId)))
+  if (!(await canBeRebuilt(expectedClusterId ?? present?.clusterId)))
     throw new DamagedStoreError(
       `${damage} The store was left in place, because no seed has a working majority to rebuild it from. Start the other brokers first; if they report the same, restore the missing files or a backup.`,
     )

@@ -1,3 +1,5 @@
+import { memoryLimitBytes } from '../config/memory.ts'
+
 /** Options of Node that a broker runs with. Node and the C library read them only when the process starts. */
 const FLAGS = [
   // Stops prototype pollution through `__proto__`.
@@ -12,15 +14,21 @@ const VARIABLES = {
   MALLOC_ARENA_MAX: '2',
 }
 
+/** Node limits its heap to half of a container's memory, but never to less than this. */
+const NODE_HEAP_MIB_MIN = 256
+
 type Environment = Readonly<Record<string, string | undefined>>
 
 /** The flags and the environment for a broker's process. Values that the user has chosen take precedence. */
 export function brokerProcess(
   execArgv: readonly string[],
   env: Environment,
+  limitBytes = memoryLimitBytes(),
 ): { readonly execArgv: readonly string[]; readonly env: Environment } {
   const given = [...execArgv, env['NODE_OPTIONS'] ?? ''].join(' ').replaceAll('_', '-')
-  const missing = FLAGS.filter((flag) => !given.includes(flag.split('=')[0]!))
+  const heapMib = Math.floor(limitBytes / 2 / 2 ** 20)
+  const flags = heapMib < NODE_HEAP_MIB_MIN ? [...FLAGS, `--max-old-space-size=${heapMib}`] : FLAGS
+  const missing = flags.filter((flag) => !given.includes(flag.split('=')[0]!))
   return { execArgv: [...missing, ...execArgv], env: { ...VARIABLES, ...env } }
 }
 

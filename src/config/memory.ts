@@ -64,6 +64,23 @@ export function memoryShares(bytes: number): MemoryShares {
   }
 }
 
+/** The rest of a container's limit is left to the page cache, to socket buffers, and to commands that run beside the broker. */
+const USABLE_PART = 0.8
+
+/** The memory limit of this process's cgroup. Without one, Node reports 0, nothing or a huge number, depending on its version. */
+export function memoryLimitBytes(): number {
+  return process.constrainedMemory() || Infinity
+}
+
+/** The largest budget, in whole MiB, that fits a container with this limit. */
+export function budgetWithin(limitBytes: number): number {
+  return Math.floor((limitBytes * USABLE_PART) / MIB) * MIB
+}
+
+export function sizeText(bytes: number): string {
+  return `${Math.floor(bytes / MIB)}MiB`
+}
+
 const UNITS: Readonly<Record<string, number>> = { MiB: MIB, GiB: 1024 * MIB }
 
 /** Parses a size such as '512MiB' or '2GiB'. Undefined if it is invalid. */

@@ -92,6 +92,11 @@ export const SCHEMA = z.strictObject({
     .max(SEEDS_MAX)
     .default([])
     .describe("The initial brokers, at most 7, such as '1=10.0.0.1:9080'. Empty for a single broker."),
+  clusterId: z
+    .guid()
+    .toLowerCase()
+    .optional()
+    .describe('Id of the existing cluster. The broker then never forms a new cluster, and joins no other.'),
   clusterSecret: z
     .string()
     .optional()
@@ -182,7 +187,9 @@ export const SCHEMA = z.strictObject({
   memory: z
     .string()
     .default('1GiB')
-    .describe('Memory budget, at least 128MiB. It sets the size of caches, queues and buffers.'),
+    .describe(
+      'Memory budget, at least 128MiB. It sizes caches, queues and buffers. In a container, at most 80 % of the limit.',
+    ),
   logLevel: z
     .enum(['debug', 'info', 'warn', 'error'])
     .default('info')

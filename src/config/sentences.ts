@@ -32,8 +32,23 @@ export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
   return [`${start} must be ${expectation(issue)}.`]
 }
 
+/**
+ * A warning if a SYNOD_ variable that is no setting was probably meant as one. Applications have SYNOD_ variables of their own, so
+ * an unknown one is not an error.
+ */
+export function warningsOfVariable(name: string, variables: readonly string[]): string[] {
+  // The common prefix would make all short names look alike.
+  const [given = '', ...known] = [name, ...variables].map((each) => each.replace(/^SYNOD_/, ''))
+  const meant =
+    suggestName(given, known) ?? known.find((each) => each === given.replace(/_(DIR|PATH)$/, '_FOLDER'))
+  if (meant === undefined) return []
+  return [
+    `The environment variable ${name} is not a setting, so it is ignored (did you mean SYNOD_${meant}?).`,
+  ]
+}
+
 /** ` (did you mean x?)` if a known name is similar, otherwise ''. */
-export function didYouMean(name: string, known: readonly string[]): string {
+function didYouMean(name: string, known: readonly string[]): string {
   const suggestion = suggestName(name, known)
   return suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`
 }
@@ -49,7 +64,7 @@ function expectation(issue: Issue): string {
     case 'invalid_value':
       return `one of ${issue.values.join(', ')}`
     case 'invalid_format':
-      return `a valid ${issue.format}`
+      return issue.format === 'guid' ? 'an id as `synod cluster` shows it' : `a valid ${issue.format}`
     default:
       return `different: ${issue.message}`
   }

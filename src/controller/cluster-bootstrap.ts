@@ -22,6 +22,8 @@ export interface ClusterBootstrapOptions {
   readonly self: SeedStatus
   /** Includes this broker. */
   readonly seeds: readonly BrokerId[]
+  /** The setting `clusterId`. If it is set, this broker forms no cluster and joins no other. */
+  readonly expectedClusterId?: string | undefined
   ask(seed: BrokerId): Promise<SeedStatus>
   send(seed: BrokerId, configuration: FirstConfiguration): Promise<void>
   /** Persists the first configuration, then the cluster's id. */
@@ -83,8 +85,12 @@ export class ClusterBootstrap {
 
   /** Adopts the configuration that a founder sent. Throws if it does not include this store. */
   async accept(configuration: FirstConfiguration): Promise<void> {
-    const { self, adopt } = this.#options
+    const { self, adopt, expectedClusterId = configuration.clusterId } = this.#options
     if (this.#adopted?.clusterId === configuration.clusterId) return
+    if (expectedClusterId !== configuration.clusterId)
+      throw new Error(
+        `Broker ${self.brokerId} has the clusterId ${expectedClusterId}, so it joins no other cluster.`,
+      )
     const isMember = configuration.voters.some(
       (voter) => voter.broker === self.brokerId && voter.store === self.storeId,
     )
@@ -101,12 +107,13 @@ export class ClusterBootstrap {
 
   /** Polls the seeds once. Returns the reason if this broker cannot join yet. */
   async #tryToJoin(): Promise<string | undefined> {
-    const { self, seeds, adopt, newClusterId, mayFound } = this.#options
+    const { self, seeds, adopt, newClusterId, mayFound, expectedClusterId } = this.#options
     const others = seeds.filter((seed) => seed !== self.brokerId)
     const answers = await Promise.all(others.map((seed) => this.#ask(seed)))
     if (this.#isAdopting) return undefined
     const statuses = answers.filter((answer) => answer !== undefined)
     const members = statuses.filter(({ clusterId }) => clusterId !== '')
+    if (expectedClusterId !== undefined) return this.#joinExpected(expectedClusterId, members)
     if (members.length > 0) return this.#joinExisting(members)
     if (!mayFound())
       return 'This broker replaced a damaged store and waits for a member of its cluster. Start one; if every store was set aside, restore the damaged-… folders or a backup.'
@@ -115,7 +122,7 @@ export class ClusterBootstrap {
       return `Waiting for broker ${silent.join(', ')}: a new cluster forms only when all seeds answer. Start them all, and check their addresses and cluster secret.`
     const unfit = statuses.find(({ empty }) => !empty)
     if (unfit !== undefined)
-      return `Waiting for broker ${unfit.brokerId}, which is still starting or has replaced a damaged store. See its log.`
+      return `Waiting for broker ${unfit.brokerId}, which is still starting, has replaced a damaged store, or expects an existing cluster (clusterId). See its log.`
     // With seed lists that differ, two brokers can each be the lowest of their own list. Only one may form a cluster.
     if (lowest(seeds) === self.brokerId)
       this.#founder = lowest([self.brokerId, ...statuses.flatMap(({ founder }) => founder ?? [])])
@@ -131,6 +138,15 @@ export class ClusterBootstrap {
     await adopt(configuration)
     this.#adopted = configuration
     return undefined
+  }
+
+  async #joinExpected(expected: string, members: readonly SeedStatus[]): Promise<string | undefined> {
+    const own = members.filter(({ clusterId }) => clusterId === expected)
+    if (own.length > 0) return this.#joinExisting(own)
+    const [foreign] = members
+    if (foreign !== undefined)
+      return `The setting clusterId is ${expected}, but broker ${foreign.brokerId} belongs to cluster ${foreign.clusterId}, so this broker does not join it. Correct seeds or clusterId.`
+    return `Waiting for a member of cluster ${expected} (the setting clusterId): this broker's data folder is empty, and no seed answers with the cluster's data. Start a broker that has its data, or check that the volumes are mounted. To give up the data and form a new cluster, remove clusterId on all brokers.`
   }
 
   /**
@@ -204,7 +220,8 @@ export async function spreadConfiguration(
         const status = await options.ask(broker)
         if (status.clusterId === configuration.clusterId) waiting.delete(broker)
         else if (status.clusterId !== '' || status.storeId !== store) waiting.delete(broker)
-        else if (status.empty) await options.send(broker, configuration)
+        // A voter that was restarted with `clusterId` no longer reports that it is empty, but still needs the configuration.
+        else await options.send(broker, configuration)
       } catch {
         // Unreachable: retry after the pause.
       }

@@ -68,9 +68,9 @@ class Seeds {
   }
 
   /** Starts a process on the same store. */
-  restart(id: number, status = this.at(id).status): void {
+  restart(id: number, status = this.at(id).status, expectedClusterId?: string): void {
     this.at(id).isStopped = true
-    this.seeds.set(id, this.#seed(status))
+    this.seeds.set(id, this.#seed(status, expectedClusterId))
   }
 
   async #ask(id: BrokerId): Promise<SeedStatus> {
@@ -80,7 +80,7 @@ class Seeds {
     return seed.status
   }
 
-  #seed(status: SeedStatus): Seed {
+  #seed(status: SeedStatus, expectedClusterId?: string): Seed {
     const seed = {
       status,
       warnings: [] as string[],
@@ -91,6 +91,7 @@ class Seeds {
     } as unknown as Seed
     seed.formation = new ClusterBootstrap({
       self: status,
+      expectedClusterId,
       seeds: this.ids.map(brokerId),
       ask: (id) => this.#ask(id),
       send: () => Promise.reject(new Error('ClusterBootstrap itself tells no broker.')),
@@ -223,6 +224,21 @@ test('a seed that missed the first configuration receives it when it returns', a
   seeds.restart(3)
   await seeds.run(22_000)
   assert.deepEqual([seeds.at(3).adopted.length, isEverybodyTold], [1, true])
+})
+
+test('a first voter that was restarted with clusterId still receives the first configuration', async () => {
+  const seeds = new Seeds(three())
+  await seeds.run(100)
+  seeds.restart(3, statusOf(3), 'cluster-1')
+  seeds.at(3).status = { ...statusOf(3), empty: false }
+  const [configuration] = seeds.at(1).adopted
+  await assert.rejects(
+    seeds.at(3).formation.accept({ ...configuration!, clusterId: 'other' }),
+    /joins no other/,
+  )
+  void seeds.spread(1)
+  await seeds.pass(2_000)
+  assert.deepEqual(seeds.at(3).adopted, [configuration])
 })
 
 test('a stopping broker no longer sends the first configuration', async () => {

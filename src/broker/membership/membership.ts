@@ -44,7 +44,7 @@ export class Membership {
   #first: StateRecord | undefined
   /** Before recovery, the store accepts no writes and its groups are unknown. */
   #isStoreRead = false
-  /** The store is recovered, and it does not replace a store of an existing cluster. */
+  /** The store is recovered, and neither it nor the settings tell of an existing cluster. */
   #mayFound = false
 
   constructor(options: MembershipOptions) {
@@ -56,6 +56,7 @@ export class Membership {
     this.#bootstrap = new ClusterBootstrap({
       ...this.#calls(),
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
+      expectedClusterId: config.clusterId,
       adopt: (configuration) => this.#adopt(configuration, FIRST_NUMBER),
       adoptAsLearner: (cluster) => this.#adopt(cluster, LEARNER_NUMBER),
       newClusterId: options.newClusterId,
@@ -83,11 +84,11 @@ export class Membership {
 
   /** Waits until the store belongs to a cluster, and returns its metadata group. Undefined if stopped first. */
   async join(recovered: readonly RecoveredGroup[]): Promise<StoredGroup | undefined> {
-    const { store } = this.#options
+    const { store, config } = this.#options
     const found = recovered.find(({ group }) => group === CONTROLLER_GROUP)
     this.#first = found?.state
     this.#isStoreRead = true
-    this.#mayFound = (await store.notes.read('replaces')) === undefined
+    this.#mayFound = config.clusterId === undefined && (await store.notes.read('replaces')) === undefined
     if (store.identity.clusterId === '') await this.#bootstrap.join()
     if (store.identity.clusterId === '') return undefined
     return found === undefined ? emptyGroup(CONTROLLER_GROUP, this.#firstState()) : loadGroup(store, found)

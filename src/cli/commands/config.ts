@@ -32,6 +32,7 @@ export function addCommand(program: Command, output: Output): void {
     } catch (error) {
       throw asCommandError(error)
     }
+    for (const warning of loaded.warnings) output.note(warning)
     const shown = configFields().map((field) => shownOf(field, loaded, options.config))
     output.line(options.json === true ? JSON.stringify(shown) : tableOf(shown))
   })

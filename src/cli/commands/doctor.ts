@@ -81,13 +81,16 @@ function settingsOf(options: DoctorOptions, flags: ConfigFlags) {
     flags['brokerId'] !== undefined ||
     (process.env['SYNOD_BROKER_ID'] ?? '') !== ''
   try {
-    const { config } = loadConfig({
+    const { config, warnings } = loadConfig({
       file: options.config,
       env: process.env,
       flags: isNamed ? flags : { ...flags, brokerId: '1' },
     })
     const sentence = isNamed ? 'The settings are valid.' : 'No broker id is set. Checking the defaults.'
-    return { config, isNamed, found: [ok('settings', sentence)] }
+    const doubts = warnings.map((each) =>
+      warning('settings', each, '`synod config print` shows the settings in use.'),
+    )
+    return { config, isNamed, found: [ok('settings', sentence), ...doubts] }
   } catch (error) {
     const sentences = messageOf(error).split('\n')
     const todo = 'Correct the setting. `synod serve --help` lists all settings.'

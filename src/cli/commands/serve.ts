@@ -2,6 +2,7 @@ import { setFlagsFromString } from 'node:v8'
 import { Option, type Command } from 'commander'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../config.ts'
 import { configFields, type ConfigField } from '../../config/schema.ts'
+import { createLogger } from '../../observability/logger.ts'
 import { EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
 import { STOP_SIGNALS } from '../signals.ts'
@@ -71,7 +72,9 @@ function docOf(field: ConfigField): string {
 async function serve(options: ServeOptions, flags: ConfigFlags, output: Output): Promise<void> {
   const stopRequested = stopRequest(options.readyJson === true)
   try {
-    const { config } = loadConfig({ file: options.config, env: process.env, flags })
+    const { config, warnings } = loadConfig({ file: options.config, env: process.env, flags })
+    const logger = createLogger({ level: 'warn', facts: { broker: config.brokerId } })
+    for (const warning of warnings) logger.warn({}, warning)
     await run(config, stopRequested, options, output)
   } catch (error) {
     const failure = asCommandError(error)

@@ -45,7 +45,7 @@ describe('synod config print', () => {
     writeFileSync(file, 'brokerId: 3\nheartbeat: 50\npublic: { prot: 7000 }\n')
     const { code, err } = await runSynod(['config', 'print', '--config', file], { SYNOD_LOGLEVEL: 'warn' })
     assert.equal(code, EXIT.usage)
-    assert.match(err, /SYNOD_LOGLEVEL is not known \(did you mean SYNOD_LOG_LEVEL\?\)/)
+    assert.match(err, /SYNOD_LOGLEVEL is not a setting, so it is ignored \(did you mean SYNOD_LOG_LEVEL\?\)/)
     assert.match(err, /public\.prot is not known \(did you mean port\?\)/)
     assert.match(err, /heartbeat is not known \(did you mean heartbeatMs\?\)/)
     const option = await runSynod(['config', 'print', '--broker-id', '1', '--heartbeat', '5'])

@@ -58,7 +58,7 @@ describe('synod doctor', () => {
         'sentence',
       ),
       [
-        'The environment variable SYNOD_DATA_FODLER is not known (did you mean SYNOD_DATA_FOLDER?).',
+        'The environment variable SYNOD_DATA_FODLER is not a setting, so it is ignored (did you mean SYNOD_DATA_FOLDER?).',
         'The setting heartbeatMs is 1 but must be at least 10.',
       ],
     )
