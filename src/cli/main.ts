@@ -65,6 +65,10 @@ const COMMANDS: Readonly<
     summary: 'show the brokers and the controller',
     load: async () => (await lightCommands()).cluster,
   },
+  kubernetes: {
+    summary: 'the steps that the Helm chart runs in its pods',
+    load: () => import('./kubernetes/command.ts'),
+  },
   completion: {
     summary: 'print a shell completion script',
     load: async () => (await lightCommands()).completion,

@@ -9,7 +9,10 @@ case $name in
   caddy) conda=caddy=2.11.2 ;;
   traefik) conda=traefik=3.7.1 ;;
   helm) conda=kubernetes-helm=4.2.0 ;;
+  kube-apiserver) conda=kubernetes-server=1.34.3 ;;
+  etcd) conda=etcd=3.4.16 ;;
   docker-compose) conda=docker-compose=5.5.1 ;;
+  certutil) debian=libnss3-tools ;;
   dpkg-deb) debian=dpkg ;;
   ip) debian=iproute2 ;;
   systemd-analyze) debian=systemd ;;

@@ -100,6 +100,20 @@ export class Containers {
     return containers
   }
 
+  addressOf(host: string): string {
+    return `10.0.0.${[...this.#holders.keys()].indexOf(host) + 1}`
+  }
+
+  /** The start of a command that runs in the network of a host. */
+  entering(host: string): string[] {
+    return ['nsenter', '--net', `--target=${this.#holders.get(host)}`]
+  }
+
+  /** Starts a program of this machine in the network of a host. */
+  startOutside(host: string, command: readonly string[]): Started {
+    return start(this.#t, [...this.entering(host), ...command])
+  }
+
   start({ host, command, env, mounts }: Container): Started {
     const { root, path } = this.#image
     const hosts = { source: this.#hostsFile, target: '/etc/hosts', isReadOnly: true }
@@ -121,15 +135,7 @@ export class Containers {
       `exec chroot --userspec=${USER_ID}:${USER_ID} '${root}' /usr/bin/env -i "$@"`,
     ]
     const variables = Object.entries({ PATH: path, ...env }).map(([name, value]) => `${name}=${value}`)
-    const namespaces = [
-      'nsenter',
-      '--net',
-      `--target=${this.#holders.get(host)}`,
-      'unshare',
-      '--mount',
-      '--pid',
-      '--fork',
-    ]
+    const namespaces = [...this.entering(host), 'unshare', '--mount', '--pid', '--fork']
     return start(this.#t, [...namespaces, 'sh', '-ec', script.join('\n'), 'sh', ...variables, ...command])
   }
 }

@@ -3,14 +3,13 @@ image:
   repository: ''
   # Default: the version of the chart.
   tag: ''
+  # Such as sha256:…. It replaces the tag.
+  digest: ''
   pullPolicy: IfNotPresent
-  pullSecrets: []
+imagePullSecrets: []
 
 # The number of brokers, 1 to 7. Remove a broker with 'synod broker remove' before you lower it.
 replicas: 3
-
-# Whether each broker needs its own node. Turn it off only to try Synod on a cluster with fewer nodes.
-oneBrokerPerNode: true
 
 # Each broker's volume. Kubernetes does not allow changes after the installation.
 storage:
@@ -19,13 +18,22 @@ storage:
   className: ''
 
 # Further settings for broker.yaml, as listed in docs/operations.md. They override those of the chart.
-settings:
-  memory: 1GiB
+settings: {}
 
-# Keep the memory limit above settings.memory. A CPU limit would delay heartbeats.
+# The setting 'memory' is 80 % of the memory limit, unless you set it lower. A CPU limit would delay heartbeats.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1280Mi }
+
+# A Job that runs after each installation, upgrade and rollback. It records the cluster's id, and restarts each outdated pod when
+# the brokers say that it may stop. Without it, set settings.clusterId and delete the pods yourself (docs/kubernetes.md).
+rollout:
+  enabled: true
+  podAnnotations: {}
+  podLabels: {}
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 256Mi }
 
 clusterSecret:
   # A Secret with the entry 'secret'. Default: the chart generates one, and keeps it.
@@ -38,14 +46,67 @@ tls:
   # Further DNS names for the generated certificate.
   extraHosts: []
 
-# The Service for clients. It routes only to ready brokers.
+# The Service for clients. It routes only to brokers that can store records.
 service:
   type: ClusterIP
   annotations: {}
+  labels: {}
+  loadBalancerSourceRanges: []
 
 # The URL at which clients reach one broker, such as https://log$(SYNOD_BROKER_ID).example.org. Default: the pod's DNS name.
 publicUrl: ''
 
-podAnnotations: {}
+# Lets the Prometheus Operator collect the brokers' metrics.
+podMonitor:
+  enabled: false
+  # The labels by which your Prometheus selects PodMonitors.
+  labels: {}
+  interval: 30s
+  relabelings: []
+  metricRelabelings: []
+
+# Whether each broker needs its own node. Turn it off only to try Synod on a cluster with fewer nodes.
+oneBrokerPerNode: true
+# Your own podAntiAffinity replaces the rule of oneBrokerPerNode.
+affinity: {}
+# A constraint without a labelSelector gets that of the brokers.
+topologySpreadConstraints:
+  - { topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway }
+# A broker's failureDomain is its pod's label topology.kubernetes.io/zone, which Kubernetes sets since 1.35. For an older version,
+# turn this on: an init container then reads the label of the node, with a ClusterRole that may get nodes.
+zoneFromNode: false
 nodeSelector: {}
 tolerations: []
+priorityClassName: ''
+
+serviceAccount:
+  create: true
+  # Default: the name of the release, or 'default' if the chart creates no account.
+  name: ''
+  annotations: {}
+# An existing account for the brokers. It replaces serviceAccount.
+serviceAccountName: ''
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+
+# Labels for all objects, and for the brokers' pods.
+commonLabels: {}
+podLabels: {}
+podAnnotations: {}
+
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []

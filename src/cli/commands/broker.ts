@@ -1,7 +1,10 @@
 import type { Command } from 'commander'
 import { withAdminOptions } from '../access/admin-options.ts'
+import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson } from '../http.ts'
 import { bytesText, table, type Output } from '../output.ts'
+import { retryFor } from '../retry.ts'
+import { checkStop, stopCheckText } from '../stop-check.ts'
 import { wholeNumber, type ClientOptions } from './client-options.ts'
 import type { BrokerJson } from './cluster.ts'
 import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
@@ -19,6 +22,15 @@ export function addCommand(program: Command, output: Output): void {
 
   withAdminOptions(broker.command('list').description('list the brokers and their load')).action(
     (options: ClientOptions) => list(options, output),
+  )
+  withAdminOptions(
+    broker
+      .command('stop-check')
+      .description('check that writes would continue without a broker; exits with 75 if not')
+      .argument('<broker>', 'broker id', wholeNumber)
+      .option('--wait', 'wait until they would'),
+  ).action((id: number, options: WaitOptions) =>
+    retryFor(options.wait === true ? Infinity : 0, output, () => stopCheck(id, options, output)),
   )
   withAdminOptions(
     broker
@@ -54,6 +66,13 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
   ])
   const header = ['broker', 'url', 'state', 'membership', 'domain', 'leads', 'replicas', 'free', 'lag']
   output.line(table(header, rows))
+}
+
+async function stopCheck(id: number, { url, json, wait }: WaitOptions, output: Output): Promise<void> {
+  const check = await checkStop(url, id)
+  if (json === true && (check.safe || wait !== true)) output.line(JSON.stringify(check))
+  if (!check.safe) throw new CommandError(EXIT.tryAgain, stopCheckText(id, check))
+  if (json !== true) output.line(stopCheckText(id, check))
 }
 
 async function drain(id: number, options: WaitOptions & { undo?: boolean }, output: Output): Promise<void> {

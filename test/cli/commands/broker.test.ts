@@ -72,3 +72,19 @@ test('synod broker remove --wait polls other brokers if the one at --url is remo
   const { lines } = await runCommand(broker, 'broker', 'remove', '4', '--wait', '--url', url)
   assert.deepEqual(lines, ['op3 (drain-broker, broker 4) is done, 6 of 6 steps'])
 })
+
+test('synod broker stop-check says what would stop, and can wait until nothing would', async (t) => {
+  const examples = [{ topic: 'orders', partition: 2, impact: 'stops', replicaCount: 1 }]
+  const unsafe = { safe: false, metadata: 'unknown', internalTopics: 'stops', examples }
+  const { url, requests } = await startFakeCluster(t, (_request, response) =>
+    sendJson(response, 200, { ...unsafe, safe: requests.length > 3 }),
+  )
+  const message =
+    'Broker 2 must not stop now. Too few replicas would be in sync for the internal topics, orders/2 (fewer than 3 replicas). No leader answers for the metadata.'
+  await assert.rejects(runCommand(broker, 'broker', 'stop-check', '2', '--url', url), {
+    exitCode: 75,
+    message,
+  })
+  const { lines, notes } = await runCommand(broker, 'broker', 'stop-check', '2', '--wait', '--url', url)
+  assert.deepEqual([notes, lines], [[`${message} Retrying.`], ['Writes would continue without broker 2.']])
+})

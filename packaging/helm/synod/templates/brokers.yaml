@@ -1,3 +1,5 @@
+{{- $selector := dict "matchLabels" (include "synod.selector" . | fromYaml) }}
+{{- $readsNode := and .Values.zoneFromNode (not .Values.settings.failureDomain) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,83 +10,106 @@ spec:
   replicas: {{ .Values.replicas }}
   # A broker becomes ready only together with others. With the default policy, the first pod would wait forever.
   podManagementPolicy: Parallel
+  # A RollingUpdate would delete a working pod while another is down. The Job in rollout.yaml asks the brokers first.
+  updateStrategy: { type: OnDelete }
   # Broker ids start at 1.
   ordinals: { start: 1 }
-  # Gives a restarted broker time to catch up before the next one stops.
-  minReadySeconds: 30
-  selector:
-    matchLabels: {{- include "synod.selector" . | nindent 6 }}
+  # A version that fails right after its start must not reach the next pod.
+  minReadySeconds: 10
+  selector: {{ toJson $selector }}
   template:
     metadata:
-      labels: {{- include "synod.labels" . | nindent 8 }}
+      labels: {{- merge (include "synod.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         # Brokers read their settings only at startup, so a change must restart them.
         checksum/settings: {{ include "synod.settings" . | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      # Service links would add SYNOD_… variables, and a broker rejects unknown ones.
-      enableServiceLinks: false
+      {{- include "synod.pod" . | nindent 6 }}
+      serviceAccountName: {{ include "synod.serviceAccount" . }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 45
-      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
-      {{- if .Values.oneBrokerPerNode }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "synod.selector" . | nindent 18 }}
+      {{- $affinity := deepCopy (.Values.affinity | default dict) }}
+      {{- if and .Values.oneBrokerPerNode (not $affinity.podAntiAffinity) }}
+      {{- $rule := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+      {{- $_ := set $affinity "podAntiAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $rule)) }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      affinity: {{ toJson $affinity }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ ternary . (merge (dict "labelSelector" $selector) .) (hasKey . "labelSelector") | toJson }}
+        {{- end }}
+      {{- end }}
+      {{- if or $readsNode .Values.extraInitContainers }}
+      initContainers:
+        {{- if $readsNode }}
+        - name: zone
+          {{- include "synod.container" . | nindent 10 }}
+          args: [kubernetes, zone, $(NODE), /run/synod/zone]
+          env: [{ name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - { name: zone, mountPath: /run/synod }
+            - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+        {{- end }}
+        {{- with .Values.extraInitContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
       containers:
         - name: synod
-          {{- $repository := required "Set image.repository to the image that you built from Synod's Dockerfile." .Values.image.repository }}
-          image: {{ printf "%s:%v" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "synod.container" . | nindent 10 }}
+          {{- if $readsNode }}
+          command: [sh, -ec, 'read -r zone < /run/synod/zone; SYNOD_FAILURE_DOMAIN=$zone exec synod "$@"', sh]
+          {{- end }}
           args: [serve, --config, /etc/synod/broker.yaml]
           env:
             - name: SYNOD_BROKER_ID
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SYNOD_PUBLIC_URL
               value: {{ .Values.publicUrl | default (printf "https://%s-$(SYNOD_BROKER_ID).%s:8080" .Release.Name (include "synod.domain" .)) | quote }}
+            {{- if not .Values.settings.clusterId }}
+            # The Job writes this ConfigMap once the cluster has formed. Kubernetes reads it at each start of the container.
+            - name: SYNOD_CLUSTER_ID
+              valueFrom: { configMapKeyRef: { name: {{ .Release.Name }}-cluster-id, key: clusterId, optional: true } }
+            {{- end }}
+            {{- if not .Values.settings.failureDomain }}
+            - name: SYNOD_FAILURE_DOMAIN
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            {{- end }}
+            {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
+          envFrom: {{ toJson .Values.extraEnvFrom }}
           ports:
             - { name: public, containerPort: 8080 }
             - { name: internal, containerPort: 9080 }
             - { name: management, containerPort: 9090 }
-          # Only /livez may restart a pod. /startupz and /readyz also fail when other brokers are missing.
+          # Only /livez may restart a pod. The other probes also fail when other brokers are missing.
           startupProbe: { httpGet: { path: /livez, port: management }, periodSeconds: 5, failureThreshold: 360 }
           livenessProbe: { httpGet: { path: /livez, port: management }, timeoutSeconds: 5 }
-          readinessProbe: { httpGet: { path: /readyz, port: management }, periodSeconds: 5, timeoutSeconds: 5 }
+          # A broker that is cut off from the majority leaves the Service, and counts as disrupted in the budget.
+          readinessProbe: { httpGet: { path: /writez, port: management }, periodSeconds: 2, timeoutSeconds: 5 }
+          # Nodes need a moment to stop sending new connections to a terminating pod.
+          lifecycle: { preStop: { sleep: { seconds: 3 } } }
           resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: settings, mountPath: /etc/synod, readOnly: true }
+            {{- if $readsNode }}
+            - { name: zone, mountPath: /run/synod, readOnly: true }
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
-        - name: settings
+        - {{ include "synod.settingsVolume" (list . "ca.crt" "tls.crt" "tls.key") | indent 10 | trim }}
+        {{- if $readsNode }}
+        - { name: zone, emptyDir: {} }
+        # Only the init container gets a token.
+        - name: account
           projected:
-            defaultMode: 288 # 0440
             sources:
-              - configMap:
-                  name: {{ .Release.Name }}
-                  items: [{ key: broker.yaml, path: broker.yaml }]
-              - secret:
-                  name: {{ include "synod.clusterSecret" . }}
-                  items: [{ key: secret, path: secret }]
-              - secret:
-                  name: {{ include "synod.tlsSecret" . }}
-                  items: [{ key: ca.crt, path: ca.crt }, { key: tls.crt, path: tls.crt }, { key: tls.key, path: tls.key }]
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data

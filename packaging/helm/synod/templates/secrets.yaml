@@ -20,7 +20,7 @@ data:
 {{- end }}
 {{- $service := printf "%s.%s" .Release.Name .Release.Namespace }}
 {{- $hosts := list .Release.Name $service (printf "%s.svc" $service) (printf "%s.svc.cluster.local" $service) }}
-{{- $hosts = concat $hosts (list (printf "*.%s" (include "synod.domain" .)) "localhost") .Values.tls.extraHosts }}
+{{- $hosts = concat $hosts (list (include "synod.domain" .) (printf "*.%s" (include "synod.domain" .)) "localhost") .Values.tls.extraHosts }}
 {{- $certificate := genSignedCertWithKey .Release.Name (list "127.0.0.1") $hosts 397 $ca (genPrivateKey "ecdsa") }}
 ---
 apiVersion: v1

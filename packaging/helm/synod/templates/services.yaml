@@ -2,10 +2,13 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}
-  labels: {{- include "synod.labels" . | nindent 4 }}
+  labels: {{- merge (include "synod.labels" . | fromYaml) .Values.service.labels | toYaml | nindent 4 }}
   annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
+  {{- with .Values.service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{- include "synod.selector" . | nindent 4 }}
   ports:
     - { name: public, port: 8080, targetPort: public, appProtocol: https }
@@ -17,7 +20,7 @@ metadata:
   labels: {{- include "synod.labels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # Brokers must find each other before they can become ready.
+  # Brokers must find each other before they can become ready. Readers and administrators can use it while writes have stopped.
   publishNotReadyAddresses: true
   selector: {{- include "synod.selector" . | nindent 4 }}
   ports:

@@ -1,0 +1,163 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { readCluster } from '../commands/cluster.ts'
+import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import type { Output } from '../output.ts'
+import { checkStop, stopCheckText } from '../stop-check.ts'
+import { accountFile, callKubernetes, KubernetesError } from './api.ts'
+import { nextStep, type BrokerPod, type Pods, type ClusterView } from './next-step.ts'
+
+interface StatefulSetJson {
+  readonly metadata: { readonly generation: number }
+  readonly spec: {
+    readonly replicas: number
+    readonly serviceName: string
+    readonly selector: { readonly matchLabels: Readonly<Record<string, string>> }
+  }
+  readonly status: {
+    readonly observedGeneration?: number
+    readonly updateRevision?: string
+    readonly availableReplicas?: number
+  }
+}
+
+interface PodJson {
+  readonly metadata: {
+    readonly name: string
+    readonly uid: string
+    readonly labels: Readonly<Record<string, string>>
+    readonly deletionTimestamp?: string
+  }
+  readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
+}
+
+interface Pod extends BrokerPod {
+  readonly uid: string
+  readonly url: string
+}
+
+/** The brokers audit each request, so the pause grows while nothing changes. */
+const PAUSE_MS = { first: 1_000, factor: 1.1, max: 30_000 }
+const ASK_TIMEOUT_MS = 5_000
+
+/**
+ * The chart's Job: records the cluster's id, and restarts the outdated pods of a StatefulSet. Each round starts from what
+ * Kubernetes and the brokers report, so the Job can be replaced at any moment, and an operator can delete pods meanwhile.
+ */
+export class Rollout {
+  readonly #name: string
+  readonly #port: string
+  readonly #output: Output
+  readonly #namespace = accountFile('namespace')
+  readonly #objects = `/api/v1/namespaces/${this.#namespace}`
+  #isIdRecorded = false
+
+  constructor(statefulSet: string, publicPort: string, output: Output) {
+    this.#name = statefulSet
+    this.#port = publicPort
+    this.#output = output
+  }
+
+  /** Returns when all pods are up to date and ready, however long that takes. */
+  async run(): Promise<void> {
+    for (let shown = '', pauseMs = 0; ; await delay(pauseMs)) {
+      const progress = await this.#round().catch((error: unknown) => {
+        const isFinal = error instanceof KubernetesError && error.exitCode !== EXIT.tryAgain
+        if (isFinal || !(error instanceof CommandError)) throw error
+        return `Waiting. ${error.message}`
+      })
+      if (progress === undefined) return this.#output.line('All pods are up to date and ready.')
+      if (progress !== shown) this.#output.line(progress)
+      pauseMs = progress === shown ? Math.min(pauseMs * PAUSE_MS.factor, PAUSE_MS.max) : PAUSE_MS.first
+      shown = progress
+    }
+  }
+
+  /** Returns what happened, or undefined at the end. */
+  async #round(): Promise<string | undefined> {
+    const pods = await this.#readPods()
+    if (pods === undefined) return 'Waiting. Kubernetes has not processed the change yet.'
+    const view = await askBrokers(pods.pods)
+    if (typeof view !== 'string' && !this.#isIdRecorded) await this.#recordId(view.clusterId)
+    const step = await nextStep(pods, view)
+    if (step.kind === 'done') return undefined
+    if (step.kind === 'wait') return `Waiting. ${step.reason}`
+    await this.#restart(step.pod)
+    return `Restarting ${step.pod.name}: ${step.reason}.`
+  }
+
+  async #readPods(): Promise<Pods<Pod> | undefined> {
+    const path = `/apis/apps/v1/namespaces/${this.#namespace}/statefulsets/${this.#name}`
+    const { metadata, spec, status } = await callKubernetes<StatefulSetJson>('GET', path)
+    if (status.observedGeneration !== metadata.generation) return undefined
+    const labels = Object.entries(spec.selector.matchLabels).map((label) => label.join('='))
+    const query = new URLSearchParams({ labelSelector: labels.join(',') }).toString()
+    const { items } = await callKubernetes<{ items: PodJson[] }>('GET', `${this.#objects}/pods?${query}`)
+    const pods = items.map(({ metadata: pod, status: { conditions = [] } }) => ({
+      name: pod.name,
+      uid: pod.uid,
+      url: `https://${pod.name}.${spec.serviceName}.${this.#namespace}.svc:${this.#port}`,
+      broker: Number(pod.labels['apps.kubernetes.io/pod-index']),
+      isOutdated: pod.labels['controller-revision-hash'] !== status.updateRevision,
+      isReady: conditions.some((each) => each.type === 'Ready' && each.status === 'True'),
+      isTerminating: pod.deletionTimestamp !== undefined,
+    }))
+    return { pods, replicas: spec.replicas, available: status.availableReplicas ?? 0 }
+  }
+
+  /** Each container that starts from now on reads this ConfigMap into `clusterId`. Helm does not own it, so it outlives the release. */
+  async #recordId(clusterId: string): Promise<void> {
+    const name = `${this.#name}-cluster-id`
+    const map = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name },
+      immutable: true,
+      data: { clusterId },
+    }
+    try {
+      await callKubernetes('PATCH', `${this.#objects}/configmaps/${name}?fieldManager=synod`, map)
+    } catch (error) {
+      if (!(error instanceof KubernetesError) || ![409, 422].includes(error.status ?? 0)) throw error
+      // A restarted broker would refuse its own data folder.
+      throw new CommandError(
+        EXIT.tryAgain,
+        `The brokers belong to cluster ${clusterId}, but the ConfigMap ${name} names another. If this is the right cluster, delete the ConfigMap.`,
+      )
+    }
+    this.#isIdRecorded = true
+    this.#output.line(
+      `The ConfigMap ${name} names cluster ${clusterId}, so brokers without their volumes form no new one.`,
+    )
+  }
+
+  /** An eviction counts against the disruption budget, so it cannot coincide with the drain of a node. */
+  async #restart({ name, uid, isReady }: Pod): Promise<void> {
+    const path = `${this.#objects}/pods/${name}`
+    const deleteOptions = { preconditions: { uid } }
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, deleteOptions }
+    if (isReady) await callKubernetes('POST', `${path}/eviction`, eviction)
+    else await callKubernetes('DELETE', path, deleteOptions)
+  }
+}
+
+/** Asks the ready pods first. Returns the reason if no broker knows a controller. */
+async function askBrokers(
+  pods: readonly Pod[],
+): Promise<(ClusterView & { readonly clusterId: string }) | string> {
+  const reasons: string[] = []
+  for (const { name, url } of pods.toSorted((a, b) => Number(b.isReady) - Number(a.isReady))) {
+    try {
+      const { id, controller, brokers } = await readCluster(url, { timeoutMs: ASK_TIMEOUT_MS })
+      const running = brokers.filter(({ state }) => state !== 'dead').map((broker) => Number(broker.id))
+      const obstacleToStop = async (broker: number) => {
+        const check = await checkStop(url, broker)
+        return check.safe ? undefined : stopCheckText(broker, check)
+      }
+      if (controller !== undefined) return { clusterId: id, running, obstacleToStop }
+      reasons.push(`${name}: It reaches no majority.`)
+    } catch (error) {
+      reasons.push(`${name}: ${messageOf(error)}`)
+    }
+  }
+  return ['No broker reports a controller.', ...reasons].join('\n  ')
+}
