@@ -35,6 +35,7 @@ const CHAPTERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   Run: {
     'docs/production.md': 'Going to production',
+    'docs/single-broker.md': 'A single broker',
     'docs/install.md': 'Installing',
     'docs/operations.md': 'Operations and settings',
     'docs/statistics.md': 'Statistics',

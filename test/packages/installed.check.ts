@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
-import { cpSync, existsSync, realpathSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import type { TestContext } from 'node:test'
+import { cpSync, realpathSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { buildDebianPackage } from '../../packaging/debian-package.ts'
 import { NODE_VERSION, THIS_ARCHITECTURE } from '../../packaging/node-runtime.ts'
 import { buildNpmPackage } from '../../packaging/npm-package.ts'
@@ -10,29 +9,10 @@ import { installedProgram } from '../outside/prepare.ts'
 import { within } from '../support/eventually.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { checkComposeProject } from './compose-project.ts'
-import { mainPidOf, USER_ID } from './containers.ts'
+import { USER_ID } from './containers.ts'
+import { bootDebian, freshDebian } from './debian-machine.ts'
 import { outputOf, PATIENCE_MS, start } from './processes.ts'
-import { check, nodeProgram, requireRoot } from './tools.ts'
-
-/** Returns the root folder of a minimal Debian without Node. The first call installs it into the cache. */
-async function freshDebian(t: TestContext): Promise<string> {
-  requireRoot()
-  // Not below test/, because tools that list that folder would follow its links.
-  const cached = resolve('node_modules/.cache/debian')
-  if (!existsSync(cached)) {
-    const unfinished = `${cached}.new`
-    rmSync(unfinished, { recursive: true, force: true })
-    const options = ['--variant=minbase', '--include=systemd,libatomic1,curl']
-    // In its own mount namespace, an interrupted debootstrap leaves no mounts behind.
-    await outputOf(
-      start(t, ['unshare', '--mount', installedProgram('debootstrap'), ...options, 'bookworm', unfinished]),
-    )
-    renameSync(unfinished, cached)
-  }
-  const root = join(tempDir(t), 'root')
-  runProgram('cp', ['--archive', cached, root])
-  return root
-}
+import { check, nodeProgram } from './tools.ts'
 
 check(
   'the .deb installs on Debian, runs under systemd, survives an upgrade and keeps the data when purged',
@@ -44,30 +24,11 @@ check(
       compression: 'none',
     })
     cpSync(deb, join(root, 'synod.deb'))
-    const boot = ['--boot', '--private-network', '--register=no', '--console=pipe', '--directory', root]
-    // Without systemd on this machine, nothing could create a unit for the guest.
-    if (!existsSync('/run/systemd/system')) boot.push('--keep-unit')
-    const machine = start(t, [installedProgram('systemd-nspawn'), ...boot])
-    const shell = (script: string): Promise<string> =>
-      outputOf(
-        start(t, [
-          'nsenter',
-          '--all',
-          `--target=${mainPidOf(machine)}`,
-          'env',
-          '-i',
-          'PATH=/usr/bin:/usr/sbin',
-          'sh',
-          '-ec',
-          script,
-        ]),
-      )
+    const machine = await bootDebian(root, (command) => start(t, [...command, '--private-network']))
+    const shell = (script: string): Promise<string> => outputOf(start(t, [...machine.shell, script]))
     const soon = (script: string): Promise<string> => within(PATIENCE_MS, () => shell(script))
     const property = async (name: string): Promise<string> =>
       (await shell(`systemctl show --value -p ${name} synod`)).trim()
-    await within(PATIENCE_MS, () =>
-      assert.ok(existsSync(`/proc/${mainPidOf(machine)}/root/run/systemd/private`), machine.err()),
-    )
 
     try {
       assert.match(await shell('apt-get install --yes /synod.deb'), /systemctl enable --now synod/)
@@ -101,9 +62,7 @@ check(
         'test -f /var/lib/synod/store.json && test ! -e /etc/synod/secret && test ! -e /usr/lib/synod',
       )
     } finally {
-      // systemd-nspawn then shuts the machine down and cleans up.
-      process.kill(machine.pid, 'SIGTERM')
-      await machine.ended
+      await machine.stop()
     }
   },
 )

@@ -6,8 +6,8 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 
 const QUICK = ['npm', 'debian', 'compose', 'chart']
-/** These install a Debian system first, which takes minutes. */
-const SLOW = ['installed']
+/** These install a Debian system or start a control plane of Kubernetes, which takes minutes. */
+const SLOW = ['installed', 'production', 'kubernetes']
 
 const { values, positionals } = parseArgs({ options: { all: { type: 'boolean' } }, allowPositionals: true })
 const names = positionals.length > 0 ? positionals : [...QUICK, ...(values.all === true ? SLOW : [])]
