@@ -96,9 +96,7 @@ clusterSecretFile: /etc/synod/secret
 public:
   host: 0.0.0.0
   tls: { certFile: /etc/synod/tls.crt, keyFile: /etc/synod/tls.key }
-internal:
-  host: 0.0.0.0
-  tls: { certFile: /etc/synod/tls.crt, keyFile: /etc/synod/tls.key, caFile: /etc/synod/ca.crt }
+internal: { host: 0.0.0.0 }
 management: { host: 0.0.0.0, port: 9090 }
 seeds:
 {{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
