@@ -2160,7 +2160,7 @@ components:
             - ok
             - full
             - stalled
-          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
+          description: Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
         leaderCount:
           type: integer
           minimum: 0

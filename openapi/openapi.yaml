@@ -1765,7 +1765,7 @@ components:
             - ok
             - full
             - stalled
-          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
+          description: Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
         leaderCount:
           type: integer
           minimum: 0
@@ -4283,7 +4283,7 @@ components:
             - ok
             - full
             - stalled
-          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
+          description: Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
         lag:
           type: object
           properties:
@@ -4467,6 +4467,128 @@ components:
         - partition
         - impact
         - replicaCount
+    ClusterHealth:
+      type: object
+      properties:
+        broker:
+          type: string
+          description: The responding broker.
+          example: "1"
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/BrokerHealth"
+      required:
+        - broker
+        - items
+    BrokerHealth:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The broker’s id.
+          example: "1"
+        report:
+          $ref: "#/components/schemas/HealthReport"
+        failedProbes:
+          type: array
+          items:
+            $ref: "#/components/schemas/FailedProbe"
+          description: Its links that carry heartbeats, but not requests. Omitted if that is unknown.
+      required:
+        - id
+    HealthReport:
+      type: object
+      properties:
+        ready:
+          type: boolean
+          description: Whether its `/readyz` passes.
+        reason:
+          type: string
+          description: Why it is not ready.
+        controller:
+          type: string
+          description: Omitted if the broker reaches none.
+          example: "1"
+        unheard:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The members whose heartbeats do not arrive.
+        conditions:
+          type: array
+          items:
+            $ref: "#/components/schemas/HealthCondition"
+          description: Its unhealthy states, except those of peers and links.
+        fingerprints:
+          type: array
+          items:
+            type: string
+          description: Of its cluster secrets. It signs with the first.
+        encryption:
+          type: string
+          description: "How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`."
+        certificates:
+          type: array
+          items:
+            $ref: "#/components/schemas/HealthCertificate"
+          description: Of its ports that have TLS.
+      required:
+        - ready
+        - unheard
+        - conditions
+        - fingerprints
+        - encryption
+        - certificates
+    HealthCondition:
+      type: object
+      properties:
+        name:
+          type: string
+          description: Such as `disk-slow`. The manual’s page on monitoring lists the names.
+        message:
+          type: string
+          description: What the broker has found.
+        lastedMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: For how long it has lasted.
+          format: int64
+      required:
+        - name
+        - message
+        - lastedMs
+    HealthCertificate:
+      type: object
+      properties:
+        listener:
+          type: string
+          description: "`public` or `internal`."
+        expiresInSeconds:
+          type: number
+          description: Negative after it has expired.
+      required:
+        - listener
+        - expiresInSeconds
+    FailedProbe:
+      type: object
+      properties:
+        peer:
+          type: string
+          description: The broker to which the requests were sent.
+          example: "1"
+        outcome:
+          type: string
+          enum:
+            - no-response
+            - drops-large
+          description: "`drops-large`: a small request passed, and one of 16 KiB did not."
+      required:
+        - peer
+        - outcome
     Rates:
       type: object
       properties:
@@ -11511,6 +11633,63 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/health:
+    get:
+      operationId: getClusterHealth
+      tags:
+        - cluster
+      summary: Show what each broker knows about its health
+      description: Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+      responses:
+        "200":
+          description: One entry per member.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ClusterHealth"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:

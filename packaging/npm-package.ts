@@ -14,6 +14,7 @@ export function buildNpmPackage(out: string): string {
   cpSync('dist/synod', join(folder, 'dist/synod'), { recursive: true, filter: isShipped })
   for (const name of ['README.md', 'LICENSE']) cpSync(name, join(folder, name))
   cpSync('packaging/synod.service', join(folder, 'synod.service'))
+  cpSync('packaging/monitoring', join(folder, 'monitoring'), { recursive: true })
   writeFileSync(join(folder, 'LICENSES.txt'), licensesText(bundledLibraries()))
   writeFileSync(
     join(folder, 'package.json'),

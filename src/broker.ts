@@ -6,7 +6,7 @@ import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { isLoopback } from './types/loopback.ts'
 import { Composition } from './broker/composition.ts'
-import { describeAccessMetrics, describeMetrics } from './broker/metrics.ts'
+import { describeAccessMetrics, describeHealthMetrics, describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
 import { connectionsWithin, openFilesMax, connectionsInMemory } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
@@ -147,6 +147,7 @@ class Broker implements RunningBroker {
       store,
       transport,
       secrets: secrets.cluster,
+      describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
       bootstrapCalls: bootstrapCalls(config, secrets),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),
@@ -189,6 +190,7 @@ class Broker implements RunningBroker {
     this.#poolMonitor = monitorPools(pools, { metrics, logger, clock: SYSTEM_CLOCK })
     describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
+    describeHealthMetrics(metrics, this.#composition)
     describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
     describeGroupMetrics(
       this.#metrics,
@@ -294,6 +296,7 @@ class Broker implements RunningBroker {
       version: VERSION,
       metrics: () => this.#metrics.render(),
       stages: this.#stages,
+      traffic: this.#composition.engine.traffic,
       log: this.#logger,
     })
   }

@@ -150,7 +150,7 @@ function Rates({ id }: { id: string }) {
     <Section title="Records stored as leader">
       <Loaded query={query}>
         {(rates) => {
-          const { series, ...frame } = rateSeries(rates, clusterNowMs(), isBrokerDown)
+          const { series, gaps, ...frame } = rateSeries(rates, clusterNowMs(), isBrokerDown)
           const values = series.find(({ name }) => name === id)?.values ?? []
           return (
             <TimeChart
@@ -158,6 +158,7 @@ function Rates({ id }: { id: string }) {
               unit="records/s"
               {...frame}
               series={[{ hue: hueOf(id), values }]}
+              events={gaps}
               height={150}
             />
           )

@@ -90,6 +90,8 @@ function remedy({ id }: Broker, { examples, partitions }: Check, all: readonly B
     (other) => other.id !== id && (other.state !== 'alive' || other.disk === 'stalled'),
   )
   if (missing.length > 0) return `First bring ${brokersText(missing.map((other) => other.id))} back.`
+  const full = all.filter((other) => other.id !== id && other.disk === 'full')
+  if (full.length > 0) return `First free some disk space on ${brokersText(full.map((other) => other.id))}.`
   if (all.length < 3) return 'A cluster needs three brokers to run without one of them.'
   if (examples.some(({ replicaCount }) => replicaCount < 3))
     return 'A partition needs three replicas to run without one of them. Add replicas, or drain this broker first.'

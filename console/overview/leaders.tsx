@@ -31,7 +31,7 @@ export function Leaders({ state, busiest }: { state: Cluster; busiest: readonly 
     state.topics && formerLeaders.length > 0 && `framed: taken over from ${brokersText(formerLeaders)}`
   return (
     <Section title={state.topics ? 'Partition leaders' : 'Partitions'} aside={aside}>
-      {state.topics === undefined && <CopiesBar copies={state.copies} />}
+      {state.topics === undefined && <CopiesBar {...state} />}
       <table class="leader-table">
         <thead>
           <tr>
@@ -99,12 +99,15 @@ function movedPartitions({ events, majority: hasMajority }: Cluster): Map<string
 }
 
 /** The share of the partitions with all, enough, or too few replicas in sync. */
-function CopiesBar({ copies }: { copies: Cluster['copies'] }) {
+function CopiesBar({ copies, partitionCount: total }: Pick<Cluster, 'copies' | 'partitionCount'>) {
   const shares = copies.toReversed().map(({ replicaCount, inSyncCount, inSyncNeeded, partitionCount }) => ({
     partitionCount,
     look: inSyncCount >= replicaCount ? 'muted' : inSyncCount >= inSyncNeeded ? 'attention' : 'trouble',
     text: inSyncCount === 0 ? 'without a leader' : `with ${inSyncCount} of ${replicaCount} replicas in sync`,
   }))
+  const unknownCount = shares.reduce((left, { partitionCount }) => left - partitionCount, total)
+  if (unknownCount > 0)
+    shares.push({ partitionCount: unknownCount, look: 'attention', text: 'in an unknown state' })
   return (
     <div class="copies">
       <div class="bar" aria-hidden="true">

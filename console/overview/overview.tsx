@@ -17,7 +17,7 @@ import { FirstSteps } from './first-steps.tsx'
 import { HistoryList } from './history-list.tsx'
 import { Leaders, TOPICS_MAX } from './leaders.tsx'
 import { RateChart } from './rate-chart.tsx'
-import { statusOf, unwritable, type Status } from './status.ts'
+import { hasDoubts, statusOf, unwritable, type Status } from './status.ts'
 
 const REFRESH_MS = 2_500
 /** An ordinary election is over well before this. */
@@ -63,7 +63,10 @@ export function Overview() {
               [decimalText(totals?.recordsPerSecond), 'records/s'],
               [durationText(medianStoreMs(brokers.data?.items ?? [])), 'to store, median'],
               [countText(state.topicCount), state.topicCount === 1 ? 'topic' : 'topics'],
-              [countText(totals?.records), totals?.records === 1 ? 'record' : 'records'],
+              [
+                countText(totals?.records),
+                `${totals?.records === 1 ? 'record' : 'records'}${totals?.missingPartitions ? ' or more' : ''}`,
+              ],
             ]}
           />
         )}
@@ -92,8 +95,9 @@ interface StatusHeadProps {
 
 function StatusHead({ state, dev, children }: StatusHeadProps) {
   const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
+  const isInDoubt = useLasting(hasDoubts(state), STUCK_MS)
   const isFeedDown = useLasting(clusterProblem.value !== undefined, STUCK_MS) || isSocketDown.value
-  const situation = { ...state, nowMs: clusterNowMs(), isStuck, dev }
+  const situation = { ...state, nowMs: clusterNowMs(), isStuck, isInDoubt, dev }
   const { title, lead, isStopped, broker } = isOffline.value
     ? OFFLINE
     : isFeedDown

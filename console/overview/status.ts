@@ -14,6 +14,8 @@ export interface Situation extends Cluster {
   readonly nowMs: number
   /** Some partitions have been unable to store records for longer than an election takes. */
   readonly isStuck: boolean
+  /** `hasDoubts` has held for longer than an election takes. */
+  readonly isInDoubt: boolean
   readonly dev: Schemas['Cluster']['dev']
 }
 
@@ -45,6 +47,15 @@ const subject = (brokers: readonly Broker[], one: string, many: string): string 
 /** The partitions that lack a leader, or enough replicas in sync. */
 export function unwritable({ copies }: Cluster): Cluster['copies'] {
   return copies.filter(({ inSyncCount, inSyncNeeded }) => inSyncCount < inSyncNeeded)
+}
+
+const unknownCount = ({ partitionCount, copies }: Cluster): number => partitionCount - sumOf(copies)
+const shortCount = ({ copies }: Cluster): number =>
+  sumOf(copies.filter(({ inSyncCount, replicaCount }) => inSyncCount < replicaCount))
+
+/** Something is unknown or incomplete. That is normal for a moment, during an election. */
+export function hasDoubts(cluster: Cluster): boolean {
+  return unknownCount(cluster) > 0 || shortCount(cluster) > 0 || cluster.controller === undefined
 }
 
 const noMajority: Rule = (situation) => {
@@ -96,12 +107,51 @@ const noLeader: Rule = (situation) => {
 }
 
 const noSpace: Rule = ({ brokers }) => {
-  const alive = brokers.filter(({ state }) => state === 'alive')
+  const alive = brokers.filter(({ state, disk }) => state === 'alive' && disk !== 'stalled')
   if (alive.length === 0 || alive.some(({ disk }) => disk !== 'full')) return undefined
   return {
     title: 'Writes have stopped. The disks are nearly full.',
     lead: ['Stored records can still be read.', SPACE_ADVICE],
     isStopped: true,
+  }
+}
+
+const unknown: Rule = (situation) => {
+  const count = unknownCount(situation)
+  if (count === 0 || !situation.isInDoubt) return undefined
+  const down = downOf(situation)
+  return {
+    title: `The state of ${plural(count, 'partition')} is unknown.`,
+    lead: [
+      down.length > 0 && `${subject(down, 'is', 'are')} down.`,
+      `Broker ${situation.broker} gets no reports from some leaders. Look for the cause with \`synod doctor\`.`,
+    ],
+  }
+}
+
+/** Writes stop at a partition whose replicas with space are all unable to lead. The snapshot does not list replicas. */
+const someWithoutSpace: Rule = (situation) => {
+  const { brokers, copies } = situation
+  const full = brokers.filter(({ state, disk }) => state === 'alive' && disk === 'full')
+  const isOut = ({ state, disk }: Broker) => state === 'dead' || state === 'fenced' || disk === 'stalled'
+  const out = brokers.filter(isOut)
+  if (full.length === 0 || out.length === 0) return undefined
+  const isAtRisk = copies.some(({ replicaCount }) => replicaCount <= full.length + out.length)
+  const down = downOf(situation)
+  const others =
+    down.length === out.length
+      ? subject(down, 'is down', 'are down')
+      : subject(out, 'cannot lead', 'cannot lead')
+  return {
+    title: `${others}, and ${brokersText(idsOf(full))} ${full.length === 1 ? 'is' : 'are'} running out of disk space.`,
+    lead: [
+      isAtRisk
+        ? 'Partitions that have no other replica reject writes.'
+        : 'Each partition still has a replica with space.',
+      SPACE_ADVICE,
+      restartText(situation),
+    ],
+    broker: full[0]?.id,
   }
 }
 
@@ -169,6 +219,18 @@ const fullDisk: Rule = (situation) => {
   }
 }
 
+const incomplete: Rule = (situation) => {
+  if (!situation.isInDoubt || !hasDoubts(situation)) return undefined
+  const count = shortCount(situation)
+  return {
+    title:
+      count > 0
+        ? `${plural(count, 'partition has', 'partitions have')} a replica that is not in sync.`
+        : `Broker ${situation.broker} reaches no controller.`,
+    lead: ['No broker is down, so a link between two may be. Look for the cause with `synod doctor`.'],
+  }
+}
+
 const operation: Rule = (situation) => {
   const [first, ...others] = situation.operations
   if (first === undefined) return undefined
@@ -201,7 +263,20 @@ function healthy(situation: Situation): Status {
 }
 
 /** Worst first. */
-const RULES = [noMajority, noLeader, noSpace, brokerDown, fenced, stalledDisk, lagging, fullDisk, operation]
+const RULES = [
+  noMajority,
+  noLeader,
+  noSpace,
+  unknown,
+  someWithoutSpace,
+  brokerDown,
+  fenced,
+  stalledDisk,
+  fullDisk,
+  lagging,
+  operation,
+  incomplete,
+]
 
 export function statusOf(situation: Situation): Status {
   return RULES.map((rule) => rule(situation)).find(Boolean) ?? healthy(situation)

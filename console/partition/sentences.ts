@@ -113,6 +113,14 @@ export function phaseCards(state: Paxos, slotsPerSecond: number | undefined): Ph
       card('Synchronize', 'The next leader will first make all logs equal to its own.'),
     ]
   }
+  if (state.role !== 'leader') {
+    const unknown = `Unknown: broker ${leader} did not respond, and only the leader knows.`
+    return [
+      card('Promise', `Ran when broker ${leader} was elected.`),
+      card('Accept', unknown),
+      card('Synchronize', unknown),
+    ]
+  }
   const down = replicas.filter((replica) => replica.state === 'unreachable').map(({ broker }) => broker)
   const behind = replicas
     .filter(({ broker, inSync }) => !inSync && !down.includes(broker))

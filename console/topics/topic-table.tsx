@@ -69,7 +69,11 @@ function useHistory(names: readonly string[]) {
       return body(api.GET('/v1/rates', { params: { query: { by: 'topic', topics } }, signal }))
     })
     const all = await Promise.all(calls)
-    const rates = { ...all[0]!, series: all.flatMap(({ series }) => series) }
+    const completeFrom = all
+      .map((each) => each.completeFrom)
+      .sort()
+      .at(-1)!
+    const rates = { ...all[0]!, completeFrom, series: all.flatMap(({ series }) => series) }
     return rateSeries(rates, Date.parse(rates.to) + rates.stepMs)
   }
   const { data } = useQuery(names.join(), load, REFRESH_MS)

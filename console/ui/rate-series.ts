@@ -7,22 +7,28 @@ export function windowFor(ageMs: number): number {
   return WINDOWS_MS.find((windowMs) => windowMs >= ageMs) ?? WINDOWS_MS.at(-1)!
 }
 
-/** The points of a chart, from the first activity up to the present. */
+/** The points of a chart, from the first activity up to the present. Steps whose records were not all counted get none. */
 export function rateSeries(
   rates: Schemas['Rates'],
   nowMs: number,
   isDown: (name: string) => boolean = () => false,
 ) {
   const middleOf = (step: number): number => Date.parse(rates.from) + (step + 0.5) * rates.stepMs
-  const steps = Array.from(rates.series[0]?.values ?? [], (_, step) => step)
+  const firstKnown = (Date.parse(rates.completeFrom) - Date.parse(rates.from)) / rates.stepMs
+  const steps = Array.from(rates.series[0]?.values ?? [], (_, step) => step).filter(
+    (step) => step >= firstKnown,
+  )
   const firstBusy = steps.find((step) => rates.series.some(({ values }) => values[step]! > 0))
-  const ageMs = firstBusy === undefined ? 0 : nowMs - middleOf(firstBusy - 1)
+  const ageMs = firstBusy === undefined ? 0 : nowMs - middleOf(Math.max(firstBusy - 1, firstKnown))
   const fromMs = nowMs - windowFor(ageMs)
+  const gapMs = Math.min(nowMs, middleOf(Math.ceil(firstKnown)))
   // One point lies left of the window, so that the lines reach its edge.
   const shown = steps.filter((step) => middleOf(step + 1) > fromMs)
   return {
     fromMs,
     toMs: nowMs,
+    /** Empty unless the window begins before the known history. */
+    gaps: gapMs > fromMs && firstKnown > 0 ? [{ atMs: gapMs, text: 'unknown before' }] : [],
     timesMs: [...shown.map(middleOf), nowMs],
     series: rates.series.map(({ name, values, current }) => ({
       name,

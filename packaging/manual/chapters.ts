@@ -38,6 +38,7 @@ const CHAPTERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'docs/single-broker.md': 'A single broker',
     'docs/install.md': 'Installing',
     'docs/operations.md': 'Operations and settings',
+    'docs/monitoring.md': 'Monitoring',
     'docs/statistics.md': 'Statistics',
     'docs/cluster-events.md': 'Cluster events',
     'docs/upgrades.md': 'Upgrades',

@@ -19,6 +19,7 @@ import { Membership, type MembershipOptions } from './membership/membership.ts'
 import { gatewayPorts, startupPhase } from './gateway-ports.ts'
 import { Registration } from './membership/registration.ts'
 import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
+import { HealthReports } from './monitors/health-reports.ts'
 import { buildMonitors, type Monitors } from './monitors/monitors.ts'
 
 export interface CompositionOptions extends Environment {
@@ -81,9 +82,12 @@ export class Composition {
     })
     this.disk = this.#monitors.disk
     this.damage = this.#monitors.damage
+    const reports = new HealthReports(this.engine, () => this.#whyNotReady())
     this.ports = gatewayPorts({
       self: config.brokerId,
       audit: this.engine.audit,
+      traffic: this.engine.traffic,
+      reports,
       clusterId: () => store.identity.clusterId,
       services: () => this.#control?.services,
       health: () => this.#health(),
@@ -174,6 +178,7 @@ export class Composition {
     engine.audit.start(control.services.auditTopic)
     this.damage.start()
     this.#monitors.clock.start()
+    this.#monitors.health.start()
     hosting.reconcileOrphans()
   }
 
@@ -209,6 +214,7 @@ export class Composition {
     const { heartbeats, registry } = this.engine
     if (this.#control !== undefined && !this.#isStopped) {
       this.#isDraining = true
+      this.#monitors.health.stop()
       // The last broker of a cluster can append only as long as it leads.
       await this.engine.audit.flush()
       heartbeats.drain()

@@ -6,13 +6,16 @@ import { Metadata } from '../controller/metadata/metadata.ts'
 import { CallTable } from '../partition/routing/call-table.ts'
 import type { Clock } from '../time/clock.ts'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
+import type { HealthReport } from '../types/events/health.ts'
 import type { Replica as ReplicaId } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
 import { ClusterTime } from '../detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../detector/detector.ts'
 import { StorageLossDetector } from '../detector/storage-loss-detector.ts'
+import { Conditions } from '../observability/conditions.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Stages } from '../observability/stages.ts'
+import { Traffic } from '../observability/traffic.ts'
 import { CatchUpPace } from '../partition/replica/catch-up-pace.ts'
 import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats } from '../partition/hosting/heartbeats.ts'
@@ -35,6 +38,8 @@ export interface Environment {
   readonly store: LogStore & { readonly isSyncing: boolean }
   readonly transport: Transport
   readonly secrets: ClusterSecrets
+  /** Only a real network has TLS. */
+  readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
   readonly clock: Clock
   /** This machine's wall clock, in epoch milliseconds. */
   readonly wallMs: () => number
@@ -70,6 +75,8 @@ export interface Engine extends Environment {
   readonly shardTopic: ShardTopic
   readonly readAhead: ReadAhead
   readonly audit: AuditLog
+  readonly conditions: Conditions
+  readonly traffic: Traffic
 }
 
 /** `fatal` stops the broker. Each part depends only on parts above it, and subscribes to their events. */
@@ -84,7 +91,8 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
   const wallMs = () => time.nowMs()
   const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const error = (sentence: string) => logger.error({}, sentence)
-  const shared = { ...environment, self: brokerId, registry, time, lossDetector, error, fatal }
+  const observed = { conditions: new Conditions(logger, () => clock.nowMs()), traffic: new Traffic() }
+  const shared = { ...environment, ...observed, self: brokerId, registry, time, lossDetector, error, fatal }
 
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }
   const heartbeats = new Heartbeats({

@@ -1,10 +1,13 @@
 import type { BrokerId } from '../types/ids.ts'
+import type { ReadRequest, ReadResult } from '../types/log.ts'
 import type { Health } from '../types/status.ts'
 import type { Topic } from '../types/topic.ts'
 import type { Audit } from '../audit/events.ts'
 import { rejectInternalTopic, SynodError } from '../errors.ts'
 import type { PartitionState, Ports } from '../gateway/ports.ts'
+import type { Traffic } from '../observability/traffic.ts'
 import type { GroupState } from '../partition/routing/inspect.ts'
+import type { HealthReports } from './monitors/health-reports.ts'
 import type { Services } from './services.ts'
 
 /**
@@ -14,6 +17,8 @@ import type { Services } from './services.ts'
 export function gatewayPorts(options: {
   readonly self: BrokerId
   readonly audit: Audit
+  readonly traffic: Traffic
+  readonly reports: HealthReports
   readonly clusterId: () => string
   readonly services: () => Services | undefined
   readonly health: () => Health
@@ -37,7 +42,7 @@ export function gatewayPorts(options: {
     })
   }
   return {
-    log: logPort(services, options.services, checkWritable),
+    log: logPort(services, options.services, checkWritable, options.traffic),
     topics: topicsPort(services, options.services, checkWritable),
     get access() {
       return services().access
@@ -51,7 +56,7 @@ export function gatewayPorts(options: {
       // Even a fetch writes to the log of its shard.
       checkWritable()
       return services().groups
-    }),
+    }, options.traffic),
     cluster: {
       broker: options.self,
       get clusterId() {
@@ -64,6 +69,11 @@ export function gatewayPorts(options: {
       watch: (request) => services().events.watch(request),
       checkStop: async (broker) => services().stopChecks.check(broker),
       health: options.health,
+      gatherHealth: async () => {
+        // It throws while the broker is starting, and knows no members.
+        services()
+        return options.reports.gather()
+      },
     },
   }
 }
@@ -72,6 +82,7 @@ function logPort(
   services: () => Services,
   servicesIfAny: () => Services | undefined,
   checkWritable: () => void,
+  traffic: Traffic,
 ): Ports['log'] {
   return {
     append: async (request) => {
@@ -79,10 +90,22 @@ function logPort(
       rejectInternalTopic(request.topic.name)
       return services().clientLog.append(request)
     },
-    read: async (request) => services().clientLog.read(request),
+    read: async (request) => counted(traffic, request, await services().clientLog.read(request)),
     resolve: async (...request) => services().clientLog.resolve(...request),
     leaderOf: (topic, partition) => servicesIfAny()?.log.leaderOf(topic, partition),
   }
+}
+
+/** A batch may begin before the wanted records, and end after them. */
+function counted(traffic: Traffic, { topic, fromOffset, recordsMax }: ReadRequest, read: ReadResult) {
+  let [records, bytes] = [0, 0]
+  for (const { baseOffset, recordCount, byteLength } of read.batches) {
+    const wanted = Math.min(recordsMax - records, recordCount - Math.max(0, fromOffset - baseOffset))
+    records += wanted
+    bytes += (byteLength * wanted) / recordCount
+  }
+  if (records > 0) traffic.read(topic.name, records, Math.round(bytes))
+  return read
 }
 
 function topicsPort(
@@ -116,7 +139,7 @@ function topicsPort(
   }
 }
 
-function groupsPort(groups: () => Ports['groups']): Ports['groups'] {
+function groupsPort(groups: () => Ports['groups'], traffic: Traffic): Ports['groups'] {
   return {
     create: async (...call) => groups().create(...call),
     find: async (...call) => groups().find(...call),
@@ -128,7 +151,12 @@ function groupsPort(groups: () => Ports['groups']): Ports['groups'] {
     parked: async (...call) => groups().parked(...call),
     unpark: async (...call) => groups().unpark(...call),
     removeMember: async (...call) => groups().removeMember(...call),
-    fetch: async (...call) => groups().fetch(...call),
+    fetch: async (group, request) => {
+      const fetched = await groups().fetch(group, request)
+      const bytes = fetched.records.reduce((sum, { batch }) => sum + batch.byteLength / batch.recordCount, 0)
+      if (bytes > 0) traffic.read(group.topic.name, fetched.records.length, Math.round(bytes))
+      return fetched
+    },
     settle: async (...call) => groups().settle(...call),
     join: async (...call) => groups().join(...call),
   }

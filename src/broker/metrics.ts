@@ -1,9 +1,12 @@
+import { PROBLEMS } from '../gateway/problem.ts'
 import type { UsageTable } from '../limits/usage.ts'
 import { describeIssuerMetrics } from '../jwt/metrics.ts'
 import type { Metrics, Sample } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
+import { CONDITION_NAMES } from '../types/events/health.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
+import { takeCensus, type PartitionCensus } from './monitors/partition-census.ts'
 import type { Composition } from './composition.ts'
 import type { Engine } from './engine.ts'
 
@@ -42,6 +45,11 @@ export function describeMetrics(
     () => engine.time.correctionMs / 1000,
   )
   gauge('disk_free_bytes', 'Free space on the disk of the data folder.', () => disk.freeBytes ?? 0)
+  gauge('disk_size_bytes', 'The size of that disk.', () => disk.sizeBytes ?? 0)
+  engine.traffic.describe(metrics, {
+    errorCodes: Object.keys(PROBLEMS),
+    hasTopic: (name) => engine.metadata.topic(name) !== undefined,
+  })
   describeHeartbeats(metrics, engine)
   const { lanes } = transport.counters()
   for (const lane of Object.keys(lanes) as (keyof typeof lanes)[]) {
@@ -50,6 +58,53 @@ export function describeMetrics(
     counter(`lane_${lane}_bytes_sent_total`, `Bytes sent on the ${lane} lanes.`, () => counts().bytesOut)
     counter(`lane_${lane}_dropped_total`, `Frames dropped on the ${lane} lanes.`, () => counts().dropped)
   }
+}
+
+/** Unlike the conditions, the gauges show the state of the moment, and are right while the broker waits for a controller. */
+export function describeHealthMetrics({ gauge, labelled }: Metrics, { engine, ports }: Composition): void {
+  const { conditions, heartbeats, metadata, self } = engine
+  const peers = () => metadata.brokers().filter(({ id }) => id !== self.broker)
+  gauge('ready', '1 if /readyz passes.', () => Number(ports.cluster.health().ready))
+  gauge('controller_known', '1 if this broker reaches a controller.', () =>
+    Number(ports.cluster.controller() !== undefined),
+  )
+  gauge('peers', 'The other members of the cluster.', () => peers().length)
+  gauge(
+    'peers_reachable',
+    'The peers with which heartbeats pass in both directions.',
+    () => peers().filter(({ id }) => heartbeats.view?.peers.get(id)?.links.has(self.broker)).length,
+  )
+  labelled('condition', '1 while an unhealthy state lasts.', ['name', 'peer'], async () => [
+    ...CONDITION_NAMES.map((name): Sample => [[name, ''], 0]),
+    ...conditions.current().map(({ name, peer }): Sample => [[name, String(peer ?? '')], 1]),
+  ])
+
+  // A scrape reads all gauges in one turn, so they can share a pass over the partitions.
+  let shared: PartitionCensus | undefined
+  const census = () => {
+    if (shared === undefined) queueMicrotask(() => (shared = undefined))
+    return (shared ??= takeCensus(engine))
+  }
+  gauge(
+    'partitions_without_leader',
+    'Partitions of which this broker knows that it reaches no leader.',
+    () => census().withoutLeader.length,
+  )
+  gauge(
+    'partitions_under_replicated',
+    'Partitions that this broker leads, and that have a replica out of sync.',
+    () => census().underReplicated.length,
+  )
+  gauge(
+    'partitions_below_min_in_sync',
+    'Partitions that this broker leads, and that reject records because too few replicas are in sync.',
+    () => census().belowMinInSync.length,
+  )
+  gauge(
+    'replicas_unknown',
+    'Replicas of the partitions that this broker leads whose progress it does not know.',
+    () => census().unknownReplicaCount,
+  )
 }
 
 export function describeAccessMetrics(metrics: Metrics, composition: Composition, usage: UsageTable): void {

@@ -130,9 +130,12 @@ export class ClusterStatus {
   }
 
   #diskOf(broker: BrokerId): BrokerStatus['disk'] {
-    if (this.#stateOf(broker) === 'dead') return undefined
     const { view } = this.#sources.heartbeats
-    const isStalled = broker === this.#sources.self ? view?.selfStalled : view?.peers.get(broker)?.stalled
+    const isSelf = broker === this.#sources.self
+    // A peer can be alive while its heartbeats, which report the disk, do not arrive.
+    if (this.#stateOf(broker) === 'dead' || (!isSelf && !this.#sources.heartbeats.isHeard(broker)))
+      return undefined
+    const isStalled = isSelf ? view?.selfStalled : view?.peers.get(broker)?.stalled
     if (isStalled === true) return 'stalled'
     return this.#sources.heartbeats.isFull(broker) ? 'full' : 'ok'
   }

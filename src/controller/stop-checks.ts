@@ -51,14 +51,18 @@ export class StopChecks {
   #judge(broker: BrokerId, claims: Claims): StopCheck {
     const { metadata, brokers } = this.#parts
     // The replicas of an idle partition stay in sync even on a broker that is shutting down, or whose disk hangs.
-    const fit = brokers().filter(
-      ({ id, state, disk }) => id !== broker && state === 'alive' && disk !== 'stalled',
-    )
-    const remaining = new Set(fit.map(({ id }) => id))
+    const alive = brokers().filter(({ state }) => state === 'alive')
+    const withRoom = new Set(alive.flatMap(({ id, disk }) => (disk === 'ok' ? id : [])))
+    const remaining = new Set([...withRoom, ...alive.flatMap(({ id, disk }) => (disk === 'full' ? id : []))])
+    remaining.delete(broker)
     const impactOn = (group: GroupId, isPlaced: boolean, minInSync: number | null): Impact => {
       const impacts = claims.get(group)?.map(([, voters, inSync]): Impact => {
         if (!voters.includes(broker)) return 'none'
-        const spare = inSync.filter((id) => remaining.has(id)).length - inSyncNeeded(voters.length, minInSync)
+        const left = inSync.filter((id) => remaining.has(id))
+        // A broker with a full disk votes, but accepts no records as a leader.
+        const isLastWithRoom = withRoom.has(broker) && !left.some((id) => withRoom.has(id))
+        if (isLastWithRoom && group !== CONTROLLER_GROUP) return 'stops'
+        const spare = left.length - inSyncNeeded(voters.length, minInSync)
         return spare < 0 ? 'stops' : spare === 0 ? 'no-spare' : 'spare'
       })
       return impacts?.reduce(worse) ?? (isPlaced ? 'unknown' : 'none')
@@ -79,7 +83,11 @@ export class StopChecks {
           examples.push({ topic: name, partition, impact, replicaCount: replicas.length })
       }
     }
-    const onMetadata = impactOn(CONTROLLER_GROUP, true, null)
+    // A broker that lags behind the metadata cannot judge the partitions that it does not know yet.
+    const isBehind = [...claims.keys()].some(
+      (group) => group !== CONTROLLER_GROUP && metadata.groupStatus(group) === 'unknown',
+    )
+    const onMetadata = worse(impactOn(CONTROLLER_GROUP, true, null), isBehind ? 'unknown' : 'none')
     return {
       isSafe: isSafe(onMetadata) && isSafe(internalTopics) && examples.length === 0,
       metadata: onMetadata,

@@ -2,7 +2,7 @@ import type { BrokerId } from '../types/ids.ts'
 import { majority } from '../types/majority.ts'
 import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
 
-/** Delayed heartbeats alone can move the time by a few seconds. */
+/** While a clock is corrected, delayed heartbeats alone can move the time by a few seconds. */
 const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
 
 /**
@@ -12,8 +12,8 @@ const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
 export class ClusterTime {
   readonly own: SteadyClock
   readonly #options: Clocks
-  /** Each peer's wall time minus the local monotonic time. Undefined until the peer's first heartbeat. */
-  readonly #peers = new Map<BrokerId, number | undefined>()
+  /** The range of each peer's wall time minus the local monotonic time. Undefined until the peer's first reading. */
+  readonly #peers = new Map<BrokerId, { readonly min: number; readonly max: number } | undefined>()
   #earliest = -Infinity
   #latest = Infinity
   /** This time minus the monotonic one at the last reading, and when that last changed abruptly. */
@@ -34,10 +34,14 @@ export class ClusterTime {
     this.#setBounds()
   }
 
-  /** Records a peer's clock reading, in epoch milliseconds. */
-  heard(peer: BrokerId, wallMs: number): void {
+  /**
+   * Records a peer's clock reading, in epoch milliseconds, that was taken at most `ageMaxMs` ago. Without its age, a reading
+   * that waited in a buffer during a network failure would look like a clock that is behind.
+   */
+  heard(peer: BrokerId, wallMs: number, ageMaxMs: number): void {
     if (!this.#peers.has(peer)) return
-    this.#peers.set(peer, wallMs - this.#options.nowMs())
+    const min = wallMs - this.#options.nowMs()
+    this.#peers.set(peer, { min, max: min + ageMaxMs })
     this.#setBounds()
     if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
     // A jump that brings this clock into line with the majority is a correction.
@@ -82,9 +86,9 @@ export class ClusterTime {
    * If most clocks are right, every majority includes a right one, so the true time is within that majority's range.
    */
   #setBounds(): void {
-    const heard = [...this.#peers.values()].filter((start) => start !== undefined).sort((a, b) => a - b)
+    const heard = [...this.#peers.values()].filter((range) => range !== undefined)
     const quorum = majority(this.#peers.size + 1)
-    this.#earliest = heard.at(-quorum) ?? -Infinity
-    this.#latest = heard[quorum - 1] ?? Infinity
+    this.#earliest = heard.map(({ min }) => min).sort((a, b) => b - a)[quorum - 1] ?? -Infinity
+    this.#latest = heard.map(({ max }) => max).sort((a, b) => a - b)[quorum - 1] ?? Infinity
   }
 }

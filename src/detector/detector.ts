@@ -16,6 +16,8 @@ export const DEFAULT_DETECTOR_TUNING: DetectorTuning = { heartbeatMs: 100, suspe
 
 /** A link is down after this many missing heartbeats in either direction, so that a short pause does not count. */
 const LINK_HEARTBEATS = 5
+/** The send times of this many heartbeats are kept for each peer. */
+const SENT_TIMES = 128
 
 interface PeerState {
   bootId: string
@@ -25,11 +27,14 @@ interface PeerState {
   isRefused: boolean
   /** The last heartbeat sent to the peer, the highest one that it acknowledged, and when it did so. */
   sentSequence: number
+  /** By sequence, modulo `SENT_TIMES`. */
+  readonly sentAtMs: number[]
   acknowledged: number
   acknowledgedAtMs: number
   /** Since when heartbeats have been outstanding. Infinity if none is; -Infinity until that first happens. */
   unansweredSinceMs: number
   receivedSequence: number
+  heartbeatAtMs: number
   report: Report
 }
 
@@ -87,10 +92,12 @@ export class Detector {
         heardAtMs: -Infinity,
         isRefused: false,
         sentSequence: 0,
+        sentAtMs: [],
         acknowledged: 0,
         acknowledgedAtMs: -Infinity,
         unansweredSinceMs: -Infinity,
         receivedSequence: 0,
+        heartbeatAtMs: -Infinity,
         report: NO_REPORT,
       })
     }
@@ -111,6 +118,7 @@ export class Detector {
     const state = this.#peers.get(from)
     if (state === undefined) return
     this.#hear(state, nowMs)
+    state.heartbeatAtMs = nowMs
     if (state.bootId !== heartbeat.bootId) {
       state.bootId = heartbeat.bootId
       state.receivedSequence = 0
@@ -124,6 +132,25 @@ export class Detector {
     state.acknowledged = heartbeat.acknowledged
     state.acknowledgedAtMs = nowMs
     if (state.acknowledged === state.sentSequence) state.unansweredSinceMs = Infinity
+  }
+
+  /**
+   * The longest that a heartbeat can have been under way: it was sent after the one that it acknowledges. Undefined if
+   * that is unknown.
+   */
+  ageMaxMs(from: BrokerId, { acknowledged }: Pulse, nowMs: number): number | undefined {
+    const state = this.#peers.get(from)
+    if (state === undefined || acknowledged === 0) return undefined
+    const laterCount = state.sentSequence - acknowledged
+    if (laterCount < 0 || laterCount >= SENT_TIMES) return undefined
+    return nowMs - state.sentAtMs[acknowledged % SENT_TIMES]!
+  }
+
+  /** Whether the peer's heartbeats arrive. A peer that only responds to this broker's connections is alive, but not heard. */
+  isHeard(peer: BrokerId): boolean {
+    const state = this.#peers.get(peer)
+    if (state === undefined || !this.#isAlive(state)) return false
+    return this.#nowMs - state.heartbeatAtMs <= this.#tuning.suspectMs
   }
 
   /** Any message counts as a sign of life. */
@@ -156,6 +183,7 @@ export class Detector {
     const state = this.#peers.get(to)
     if (state !== undefined) {
       state.sentSequence++
+      state.sentAtMs[state.sentSequence % SENT_TIMES] = nowMs
       state.unansweredSinceMs = Math.min(state.unansweredSinceMs, nowMs)
     }
     return {

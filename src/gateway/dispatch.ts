@@ -115,13 +115,15 @@ export class Dispatcher {
       operationId: '',
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
-    this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) =>
-      this.#gate.reject(request, context, {
-        error,
-        isIdempotent: (request.headers['idempotency-key'] ?? request.headers['producer-id']) !== undefined,
-        send: (problem) => this.#fail(request, response, context, problem),
-        abort: () => response.destroy(),
-      }),
+    this.#handle(request, response, { context, awaitsContinue }).then(
+      () => options.traffic.responded(context.operationId, response.statusCode),
+      (error: unknown) =>
+        this.#gate.reject(request, context, {
+          error,
+          isIdempotent: (request.headers['idempotency-key'] ?? request.headers['producer-id']) !== undefined,
+          send: (problem) => this.#fail(request, response, context, problem),
+          abort: () => response.destroy(),
+        }),
     )
   }
 

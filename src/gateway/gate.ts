@@ -78,6 +78,7 @@ export class Gate {
       auditError(arrival, arrival.operationId, error)
       if (error instanceof ClientGone) return
       const problem = withCredentialsHint(describeError(arrival, limited ?? error, isIdempotent), request)
+      arrival.options.traffic.responded(arrival.operationId, problem.status)
       send(withResourceMetadata(problem, arrival.ports, arrival.host))
     })
   }

@@ -1,6 +1,7 @@
 import type { ListenerTls } from '../listener/tls-front.ts'
 import type { Logger } from '../observability/logger.ts'
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
+import { Traffic } from '../observability/traffic.ts'
 
 /**
  * A connection that accepts no bytes for this long is closed. Linux accepts more only when a third of the send buffer
@@ -81,6 +82,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   /** Sessions that have yet to send their `auth` frame. */
   unauthenticatedSessionsMax: 1_000,
   stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
+  traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed'>,
 }
 
 export interface GatewayOptions extends Readonly<typeof DEFAULT_GATEWAY_OPTIONS> {

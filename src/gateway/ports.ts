@@ -7,6 +7,7 @@ import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { ClusterEvent, ClusterFeedOptions } from '../types/events/cluster-events.ts'
 import type { Feed } from '../types/events/feed.ts'
 import type { RecentPast } from '../types/events/recent-past.ts'
+import type { BrokerHealth } from '../types/events/health.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { BrokerStatus, Health, MemberStatus, PaxosState, StopCheck } from '../types/status.ts'
@@ -105,6 +106,8 @@ export interface ClusterView {
   checkStop(broker: BrokerId): Promise<StopCheck>
   /** A broker is ready once it has recovered its store and registered with the controller. */
   health(): Health
+  /** Asks every member for its own view, and has it probe its links. */
+  gatherHealth(): Promise<readonly BrokerHealth[]>
 }
 
 /**

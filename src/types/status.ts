@@ -5,7 +5,7 @@ import type { Member } from './topic.ts'
 export interface MemberStatus extends Member {
   /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
-  /** From its heartbeats; undefined for a dead broker. */
+  /** From its heartbeats; undefined while they do not arrive. */
   readonly disk?: 'ok' | 'full' | 'stalled' | undefined
 }
 

@@ -31,6 +31,37 @@ test('a leader whose clock is ahead still deduplicates retries', async (t) => {
   assert.deepEqual([retry.baseOffset, retry.duplicate], [first.baseOffset, true])
 })
 
+test('heartbeats that a network failure has delayed do not look like a wrong clock', async (t) => {
+  const { cluster } = await withTopic(t)
+  const { transport, engine, changes } = cluster.broker(1)
+  const { handlers } = transport
+  const deliver = handlers.onHeartbeat
+  const buffered: Parameters<typeof deliver>[] = []
+  handlers.onHeartbeat = (...heartbeat) => void buffered.push(heartbeat)
+  await cluster.pass(4_000)
+  // The oldest arrive, and then the connections are reset.
+  for (const heartbeat of buffered.slice(0, 4)) deliver(...heartbeat)
+  assert.equal(engine.time.correctionMs, 0)
+  await cluster.pass(2_500)
+  assert.doesNotMatch(changes.join(), /clock/)
+})
+
+test('a broker that starts with a wrong clock is corrected, and logs the beginning and the end', async (t) => {
+  const { cluster } = await withTopic(t)
+  await cluster.stop(1)
+  cluster.wallOffsetMs.set(1, HOUR_MS)
+  const { changes, engine } = await cluster.open(1)
+  await cluster.allReady()
+  assert.ok(Math.abs(engine.time.correctionMs + HOUR_MS) < 2_000)
+  cluster.wallOffsetMs.clear()
+  await cluster.until(() =>
+    assert.deepEqual(
+      changes.filter((line) => line.includes('skew')),
+      ['clock-skew began', 'clock-skew ended'],
+    ),
+  )
+})
+
 const YEAR_MS = 365 * 24 * HOUR_MS
 const KEYED = { idempotency: { kind: 'key', key: 'k', fingerprint: new Uint8Array(32) } } as const
 

@@ -44,7 +44,14 @@ function situation(differences: Partial<Broker>[], more: Partial<Situation> = {}
     return { id: String(index + 1), url: '', voter: index < 3, ...usual, ...difference }
   })
   const partitions = { topicCount: 1, partitionCount: 6, copies: [copies(3)], topics: [] }
-  const view = { type: 'snapshot', time: at(0), broker: '1', reset: false, majority: true } as const
+  const view = {
+    type: 'snapshot',
+    time: at(0),
+    broker: '1',
+    reset: false,
+    majority: true,
+    controller: '1',
+  } as const
   return {
     ...view,
     ...partitions,
@@ -53,6 +60,7 @@ function situation(differences: Partial<Broker>[], more: Partial<Situation> = {}
     events: [],
     nowMs: 10_000,
     isStuck: false,
+    isInDoubt: false,
     dev: undefined,
     ...more,
   }
@@ -107,7 +115,22 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     /still be read. Free some/,
   ],
   [
-    situation([{ disk: 'full' }, DEAD, {}], { ...WORSE, events: FAILOVER, dev: { restartAfterMs: 5_000 } }),
+    situation([{ disk: 'full' }, DEAD, {}], { ...WORSE, copies: [copies(2, 4)], isInDoubt: true }),
+    'The state of 2 partitions is unknown.',
+    /^Broker 2 is down.*`synod doctor`/,
+  ],
+  [
+    situation([{ disk: 'full' }, DEAD, {}, { disk: 'full' }, {}], WORSE),
+    'Broker 2 is down, and brokers 1 and 4 are running out of disk space.',
+    /^Partitions that have no other replica reject writes. Free some/,
+  ],
+  [
+    situation([{ disk: 'full' }, { state: 'fenced' }, {}], WORSE),
+    'Broker 2 cannot lead, and broker 1 is running out of disk space.',
+    /^Each partition still has a replica with space/,
+  ],
+  [
+    situation([{}, DEAD, {}], { ...WORSE, events: FAILOVER, dev: { restartAfterMs: 5_000 } }),
     'Broker 2 is down. Writes continue.',
     /^Its 2 partitions had new leaders within 381 ms.*Another failure would stop writes\. .*restarts after 5 s/,
   ],
@@ -117,7 +140,7 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     /^No acknowledged record.*`synod doctor`/,
   ],
   [
-    situation([{ disk: 'full' }, { state: 'fenced', laggingCount: 6 }, {}], WORSE),
+    situation([{}, { state: 'fenced', laggingCount: 6 }, {}], WORSE),
     'Broker 2 is fenced. Writes continue.',
     /does not vote.*Another failure/,
   ],
@@ -127,16 +150,17 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     /Another failure/,
   ],
   [
-    situation([{ disk: 'full' }, { laggingCount: 6 }, {}], WORSE),
-    'Broker 2 is behind. Writes continue.',
-    /6 replicas lag/,
-  ],
-  [
-    situation([{ disk: 'full' }, {}, { disk: 'full' }], WORSE),
+    situation([{ disk: 'full' }, { laggingCount: 6 }, { disk: 'full' }], WORSE),
     'Brokers 1 and 3 are running out of disk space.',
     /Free some/,
   ],
+  [situation([{}, { laggingCount: 6 }, {}], WORSE), 'Broker 2 is behind. Writes continue.', /6 replicas lag/],
   [situation([{}, {}, {}], WORSE), 'Draining broker 3.', /2 of 6 steps are done.*wait op7/],
+  [
+    situation([{}, {}, {}], { copies: [copies(2, 2), copies(3, 4)], isInDoubt: true }),
+    '2 partitions have a replica that is not in sync.',
+    /a link/,
+  ],
   [
     situation([{}, { since: at(7_000) }, {}], { events: FAILOVER }),
     'Everything is up.',
@@ -209,4 +233,17 @@ test('the chart of a young cluster covers only its activity, and a dead broker e
     ],
   )
   assert.equal(rateSeries(rates(180), 902_000).fromMs, 2_000)
+  assert.deepEqual(young.gaps, [])
+})
+
+test('the time before a restart of all replicas is shown as unknown, and not as a low rate', () => {
+  const values = Array.from({ length: 180 }, (_, step) => (step > 176 ? 70 : step === 176 ? 20 : step % 2))
+  const frame = { from: at(0), to: at(900_000), stepMs: 5_000, missingPartitions: 0 }
+  const chart = rateSeries(
+    { ...frame, completeFrom: at(883_000), series: [{ name: '1', values, current: 70 }] },
+    902_000,
+  )
+  assert.deepEqual(chart.series[0]?.values, [70, 70, 70, 70])
+  assert.equal(chart.toMs - chart.fromMs, 30_000)
+  assert.deepEqual(chart.gaps, [{ atMs: 887_500, text: 'unknown before' }])
 })

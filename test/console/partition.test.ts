@@ -114,7 +114,11 @@ test('Elections stay in the order of their ballots, and a poorer account does no
 })
 
 test('The texts say how many more failures the partition survives, and how many brokers it needs back', () => {
-  const accept = (paxos: Paxos) => phaseCards(paxos, 10)[1]!.text
+  const accept = (paxos: Paxos) => phaseCards({ ...paxos, role: 'leader' }, 10)[1]!.text
+  assert.match(
+    phaseCards({ ...HEALTHY, role: 'follower' }, 10)[2]!.text,
+    /^Unknown: broker 3 did not respond/,
+  )
   assert.match(accept(HEALTHY), /now 10 times a second/)
   assert.match(accept(state(['unreachable', 'synced', 'leader'])), /would stop if one more failed/)
   const five = state(['unreachable', 'synced', 'leader', 'synced', 'synced'])

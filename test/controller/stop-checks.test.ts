@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId } from '../../src/types/ids.ts'
+import { brokerId, CONTROLLER_GROUP } from '../../src/types/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 /** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
@@ -55,4 +55,25 @@ test('a single replica and minInSync make a stop unsafe, and the check predicts 
   await cluster.pass(2_000)
   await cluster.finish(cluster.append(owner, wide, ['a']))
   await cluster.refused(cluster.append(owner, strict, ['a']), 'not-enough-in-sync')
+})
+
+test('the last broker with disk space may not stop, but one with a full disk may', async (t) => {
+  const cluster = await TestCluster.start(t)
+  await cluster.topic()
+  for (const id of [1, 2]) cluster.broker(id).space = { freeBytes: 1, full: true }
+  await expectCheck(cluster, 3, 'false, no-spare, none, 1 stops')
+  await expectCheck(cluster, 2, 'true, no-spare, none, 1 no-spare')
+})
+
+test('a broker that lags behind the metadata calls no stop safe', async (t) => {
+  const cluster = await TestCluster.start(t)
+  await cluster.topic()
+  // After a restart, broker 1 is not the controller.
+  await cluster.stop(1)
+  await cluster.open(1)
+  await cluster.allReady()
+  cluster.network.loses = (_from, to, group) => group === CONTROLLER_GROUP && to === 1
+  const spec = { partitions: 3, replicationFactor: 1, config: {} }
+  await cluster.finish(cluster.services(2).directory.create('unseen', spec))
+  await expectCheck(cluster, 3, 'false, unknown, none, 1 no-spare')
 })

@@ -18,7 +18,7 @@ function open(errorMs: number, others: readonly number[], heard = others.map(() 
   const peers = others.map((_, place) => brokerId(place + 2))
   const hear = (): void => {
     for (const [place, peer] of peers.entries())
-      if (heard[place] === true) time.heard(peer, START_MS + scene.nowMs + others[place]!)
+      if (heard[place] === true) time.heard(peer, START_MS + scene.nowMs + others[place]!, 0)
   }
   time.setPeers(peers)
   hear()
@@ -54,7 +54,7 @@ test('a clock that is set while others are away does not move the time', () => {
 test('the clock of a removed broker no longer counts', () => {
   const { time, peers, errorNow } = open(HOUR_MS, [0, 0])
   time.setPeers(peers.slice(0, 1))
-  time.heard(peers[1]!, START_MS)
+  time.heard(peers[1]!, START_MS, 0)
   assert.equal(errorNow(), HOUR_MS)
 })
 

@@ -71,6 +71,12 @@ export class FakeCluster implements ClusterView {
     })
   }
 
+  gatherHealth() {
+    return Promise.resolve(
+      this.brokers().map(({ id }) => ({ id, report: undefined, failedProbes: undefined })),
+    )
+  }
+
   health() {
     return {
       live: true,

@@ -6,6 +6,7 @@ import { checkWithEventSource } from './eventsource/check.ts'
 import { checkWithJwsVectors } from './jws/check.ts'
 import { checkWithGitleaks } from './gitleaks/check.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
+import { checkWithPrometheus } from './prometheus/check.ts'
 import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
 import { checkTls } from './tls/check.ts'
@@ -16,6 +17,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   eventsource: checkWithEventSource,
   browser: checkWithBrowser,
   proxies: checkWithProxies,
+  prometheus: checkWithPrometheus,
   tls: checkTls,
   jws: checkWithJwsVectors,
   gitleaks: checkWithGitleaks,

@@ -14,6 +14,7 @@ case $name in
   docker-compose) conda=docker-compose=5.5.1 ;;
   certutil) debian=libnss3-tools ;;
   dpkg-deb) debian=dpkg ;;
+  promtool) debian=prometheus ;;
   ip) debian=iproute2 ;;
   systemd-analyze) debian=systemd ;;
   systemd-nspawn) debian=systemd-container ;;

@@ -67,6 +67,8 @@ export class TestBroker {
   readonly composition: Composition
   readonly transport: MemoryTransport
   readonly warnings: string[] = []
+  /** The logged changes of conditions, such as `peer-down 3 began`. */
+  readonly changes: string[] = []
   /** Errors that would have ended a real process. */
   readonly failures: unknown[] = []
   space = { freeBytes: 2 ** 40, full: false }
@@ -179,11 +181,18 @@ export class TestBroker {
   }
 
   #logger(): Logger {
+    const info: Logger['info'] = ({ condition, peer, change }) => {
+      if (condition !== undefined) this.changes.push([condition, peer, change].filter(Boolean).join(' '))
+    }
+    const warn: Logger['warn'] = (facts, message) => {
+      info(facts, message)
+      this.warnings.push(message)
+    }
     const logger: Logger = {
       debug: () => {},
-      info: () => {},
-      warn: (_facts, message) => void this.warnings.push(message),
-      error: (_facts, message) => void this.warnings.push(message),
+      info,
+      warn,
+      error: warn,
       child: () => logger,
     }
     return logger

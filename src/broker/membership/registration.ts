@@ -54,14 +54,12 @@ export class Registration {
 
   /** Retries until a controller responds. A rejection is fatal. */
   async register(): Promise<void> {
-    const { voteEligibility, logger, clock } = this.#options
+    const { voteEligibility, clock } = this.#options
     const startMs = clock.nowMs()
     // A fenced broker receives no metadata, so it would never see its own registration.
     for (let attempt = 1; !this.#options.isStopped() && !voteEligibility.hasLostWrites; attempt++) {
       try {
         await this.#send()
-        if (voteEligibility.reason !== undefined)
-          logger.info({}, 'The store of this broker has been replaced: it votes again in all its groups.')
         voteEligibility.registeredWith(undefined)
         return this.#watchForRemoval()
       } catch (error) {

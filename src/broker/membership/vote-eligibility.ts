@@ -5,6 +5,7 @@ import type { SeenStore } from '../../detector/heartbeat.ts'
 import { FENCED } from '../../detector/seen-stores.ts'
 import { hasShrunk, withStart, type NotedStarts } from '../../detector/starts.ts'
 import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
+import type { Conditions } from '../../observability/conditions.ts'
 import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 
@@ -19,7 +20,7 @@ export interface VoteEligibilityOptions {
   readonly lossDetector: StorageLossDetector
   readonly heartbeats: Pick<Heartbeats, 'exclude'>
   readonly clock: Timers
-  error(sentence: string): void
+  readonly conditions: Conditions
   fatal(error: unknown): void
 }
 
@@ -73,10 +74,10 @@ export class VoteEligibility {
   /** A peer or the store itself has detected lost writes. */
   onLostWrites(): void {
     if (this.#reason !== undefined) return
-    const { store, error, fatal } = this.#options
+    const { store, conditions, fatal } = this.#options
     const { storeId } = store.identity
     this.#reason = `${this.#proof(storeId)} It takes part in no vote, and its store has to be replaced.`
-    error(this.#reason)
+    conditions.set('fenced', this.#reason)
     this.#write(() => store.notes.write('fenced', { storeId, reason: this.#reason })).catch(fatal)
   }
 
@@ -92,8 +93,8 @@ export class VoteEligibility {
       registered === undefined
         ? undefined
         : `This broker is registered with store ${registered}, but its data folder holds store ${storeId}: it takes part in no vote until its store is replaced. The replacement has been requested.`
-    if (sentence !== undefined && sentence !== this.#waiting) this.#options.error(sentence)
     this.#waiting = sentence
+    this.#options.conditions.set('fenced', this.reason)
   }
 
   /** Marks the whole store as damaged. The next startup sets it aside. */

@@ -1,5 +1,6 @@
 import type { ClusterTime } from '../../detector/cluster-time.ts'
 import { CLOCK_SETTLE_MS } from '../../detector/steady-clock.ts'
+import type { Conditions } from '../../observability/conditions.ts'
 import type { HostedGroup } from '../../partition/hosting/group-kind.ts'
 import { nextAppendTime } from '../../partition/records/time-steps.ts'
 import type { Timers } from '../../time/clock.ts'
@@ -13,20 +14,14 @@ interface Parts {
   readonly time: ClusterTime
   readonly clock: Timers
   readonly registry: { partitions(): Iterable<HostedGroup> }
-  warn(message: string): void
+  readonly conditions: Conditions
 }
 
-interface Fault {
-  /** Stays the same while the fault lasts. */
-  readonly id: string
-  readonly message: string
-}
-
-/** Reports clock faults: once each in the log, and as `warning` for `synod doctor`. */
+/** Reports clock faults: as conditions, and as `warning` for `/readyz`. */
 export class ClockMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
-  #fault: Fault | undefined
+  #warning: string | undefined
 
   constructor(parts: Parts) {
     this.#ticker = new Ticker(parts.clock, INTERVAL_MS, () => this.#check())
@@ -42,26 +37,27 @@ export class ClockMonitor {
   }
 
   get warning(): string | undefined {
-    return this.#fault?.message
+    return this.#warning
   }
 
   #check(): void {
-    const nowMs = this.#parts.time.nowMs()
-    const fault = this.#skew() ?? this.#jump() ?? this.#futureRecords(nowMs)
-    if (fault !== undefined && fault.id !== this.#fault?.id)
-      this.#parts.warn(`${fault.message} Check the time service (NTP).`)
-    this.#fault = fault
+    const { time, conditions } = this.#parts
+    const future = this.#futureRecords(time.nowMs())
+    const [skew, jump] = [this.#skew(), this.#jump()]
+    conditions.set('clock-skew', skew)
+    conditions.set('clock-jump', jump)
+    conditions.set('future-records', future)
+    this.#warning = skew ?? jump ?? future
   }
 
-  #skew(): Fault | undefined {
+  #skew(): string | undefined {
     const { correctionMs } = this.#parts.time
     if (correctionMs === 0) return undefined
     const side = correctionMs < 0 ? 'ahead of' : 'behind'
-    const message = `The clock of this machine is about ${durationText(correctionMs)} ${side} those of most brokers: records are stamped with their time instead.`
-    return { id: 'skew', message }
+    return `The clock of this machine is about ${durationText(correctionMs)} ${side} those of most brokers: records are stamped with their time instead.`
   }
 
-  #jump(): Fault | undefined {
+  #jump(): string | undefined {
     const { time, clock } = this.#parts
     const { lastJump, ignoredMs } = time.own
     if (lastJump === undefined || clock.nowMs() - lastJump.atMs > JUMP_REPORTED_MS) return undefined
@@ -69,16 +65,14 @@ export class ClockMonitor {
       ignoredMs === 0
         ? 'New records are stamped with the new time.'
         : `The broker ignores the new setting until it has lasted ${CLOCK_SETTLE_MS / 60_000} minutes.`
-    const message = `The clock of this machine jumped ${lastJump.byMs > 0 ? 'ahead' : 'back'} by ${durationText(lastJump.byMs)}. ${effect}`
-    return { id: message, message }
+    return `The clock of this machine jumped ${lastJump.byMs > 0 ? 'ahead' : 'back'} by ${durationText(lastJump.byMs)}. ${effect}`
   }
 
-  #futureRecords(nowMs: number): Fault | undefined {
+  #futureRecords(nowMs: number): string | undefined {
     for (const { replica } of this.#parts.registry.partitions()) {
       const { lastAppendedAtMs = 0 } = replica.machine
       if (nextAppendTime(lastAppendedAtMs, nowMs) >= lastAppendedAtMs) continue
-      const message = `Some records are dated ${durationText(lastAppendedAtMs - nowMs)} in the future: a clock was ahead then, or is behind now. They age from when this was noticed.`
-      return { id: 'future', message }
+      return `Some records are dated ${durationText(lastAppendedAtMs - nowMs)} in the future: a clock was ahead then, or is behind now. They age from when this was noticed.`
     }
     return undefined
   }

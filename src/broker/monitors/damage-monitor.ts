@@ -1,3 +1,4 @@
+import type { Conditions } from '../../observability/conditions.ts'
 import type { Registry } from '../../partition/hosting/registry.ts'
 import type { DamageReport, LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { Timers } from '../../time/clock.ts'
@@ -7,7 +8,6 @@ import { Ticker } from '../../time/ticker.ts'
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024
 /** Gives the broker time to join and catch up first. */
 const FIRST_SCRUB_MS = 60_000
-const WARN_AGAIN_MS = 60_000
 
 interface Parts {
   readonly store: Pick<LogStore, 'scrub'>
@@ -15,6 +15,7 @@ interface Parts {
   readonly clock: Timers
   /** The pause between two scrubs. 0 disables scrubbing. */
   readonly scrubIntervalMs: number
+  readonly conditions: Conditions
   warn(message: string): void
 }
 
@@ -22,7 +23,6 @@ interface Parts {
 export class DamageMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
-  #warnedMs = -Infinity
 
   constructor(parts: Parts) {
     this.#ticker = new Ticker(parts.clock, parts.scrubIntervalMs, () => this.#scrub())
@@ -55,12 +55,9 @@ export class DamageMonitor {
   }
 
   #warn(count: number, first: string): void {
-    const nowMs = this.#parts.clock.nowMs()
-    if (nowMs - this.#warnedMs < WARN_AGAIN_MS) return
-    this.#warnedMs = nowMs
-    this.#parts.warn(
-      `Found ${count} corrupt log entries (first: ${first}). They are not served, and are being repaired from ` +
-        'other replicas. Check the disk and synod_damaged_entries.',
+    this.#parts.conditions.set(
+      'damaged-entries',
+      `Found ${count} corrupt log entries (first: ${first}). They are not served, and are being repaired from other replicas.`,
     )
   }
 

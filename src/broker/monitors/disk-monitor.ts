@@ -1,3 +1,4 @@
+import type { Conditions } from '../../observability/conditions.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 import type { Clock } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
@@ -8,7 +9,7 @@ interface Parts {
   readonly store: Pick<LogStore, 'space'>
   readonly clock: Pick<Clock, 'later'>
   readonly fullDisk: { update(isFull: boolean): void }
-  warn(message: string): void
+  readonly conditions: Conditions
 }
 
 /** Polls the free disk space, so that the broker can reject writes before the disk does. */
@@ -18,7 +19,6 @@ export class DiskMonitor {
   freeBytes: number | undefined
   sizeBytes: number | undefined
   isFull = false
-  #hasWarned = false
 
   constructor(parts: Parts) {
     this.#ticker = new Ticker(parts.clock, INTERVAL_MS, () => this.#check())
@@ -36,17 +36,16 @@ export class DiskMonitor {
 
   /** Keeps the previous values if the query fails. A write that then fails stops the broker anyway. */
   async #check(): Promise<void> {
-    const { store, fullDisk, warn } = this.#parts
+    const { store, fullDisk, conditions } = this.#parts
     try {
       const space = await store.space()
       this.freeBytes = space.freeBytes
       this.sizeBytes = space.sizeBytes
       this.isFull = space.full
-      this.#hasWarned = false
+      conditions.end('disk-space-unknown')
       if (!this.#ticker.isStopped) fullDisk.update(space.full)
     } catch (error) {
-      if (!this.#hasWarned) warn(`Cannot read the free disk space (${String(error)}).`)
-      this.#hasWarned = true
+      conditions.set('disk-space-unknown', `Cannot read the free disk space (${String(error)}).`)
     }
   }
 }

@@ -1,3 +1,4 @@
+import type { Conditions } from '../../observability/conditions.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { handOverAll, type HandOverParts } from '../membership/hand-over.ts'
 
@@ -7,7 +8,7 @@ const RETRY_MS = 500
 const GRACE_MS = 2_000
 
 interface Parts extends HandOverParts {
-  warn(message: string): void
+  readonly conditions: Conditions
   fatal(error: unknown): void
 }
 
@@ -36,13 +37,14 @@ export class FullDisk {
   }
 
   update(isFull: boolean): void {
-    const { heartbeats, loop, warn } = this.#parts
+    const { heartbeats, loop, conditions } = this.#parts
     if (isFull === this.#isFull || this.#ticker.isStopped) return
     this.#isFull = isFull
     this.#graceEndsAtMs = loop.clock.nowMs() + GRACE_MS
     heartbeats.setFull(isFull)
-    if (!isFull) return warn('The disk has room again.')
-    warn(
+    if (!isFull) return conditions.end('disk-full')
+    conditions.set(
+      'disk-full',
       'The disk is nearly full. Transferring leaderships; partitions without another leader reject writes.',
     )
     this.#ticker.runNow()

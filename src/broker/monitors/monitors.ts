@@ -3,12 +3,16 @@ import { DamageMonitor } from './damage-monitor.ts'
 import { DiskMonitor } from './disk-monitor.ts'
 import type { Engine } from '../engine.ts'
 import { FullDisk } from './full-disk.ts'
+import { HealthMonitor } from './health-monitor.ts'
 import { SeedMonitor, type SeedParts } from './seed-monitor.ts'
 
 export type Monitors = Readonly<ReturnType<typeof buildMonitors>>
 
 /** The periodic checks of a broker's environment. Each owns a `Ticker` and declares the parts that it uses. */
-export function buildMonitors(engine: Engine, options: Pick<SeedParts, 'seeds' | 'askHello' | 'warn'>) {
+export function buildMonitors(
+  engine: Engine,
+  options: Pick<SeedParts, 'seeds' | 'askHello'> & { warn(message: string): void },
+) {
   const parts = { ...engine, ...options, fatal: engine.host.fatal }
   const fullDisk = new FullDisk(parts)
   return {
@@ -16,6 +20,7 @@ export function buildMonitors(engine: Engine, options: Pick<SeedParts, 'seeds' |
     fullDisk,
     damage: new DamageMonitor({ ...parts, scrubIntervalMs: engine.config.scrubIntervalHours * 3_600_000 }),
     clock: new ClockMonitor(parts),
+    health: new HealthMonitor(engine),
     seeds: new SeedMonitor(parts),
   }
 }

@@ -7,12 +7,11 @@ import type { Engine } from '../engine.ts'
 
 const INTERVAL_MS = 1_000
 
-export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats'> {
+export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats' | 'conditions'> {
   readonly seeds: ReadonlyMap<BrokerId, PeerAddress>
   readonly clock: Pick<Clock, 'later'>
   readonly metadata: Metadata
   askHello(address: PeerAddress): Promise<Hello>
-  warn(message: string): void
 }
 
 /**
@@ -25,7 +24,6 @@ export class SeedMonitor {
   /** Based on their last response, so the conflict persists while such a seed restarts. */
   readonly #foreign = new Set<BrokerId>()
   #conflict: string | undefined
-  #logged: string | undefined
 
   constructor(parts: SeedParts) {
     this.#ticker = new Ticker(parts.clock, INTERVAL_MS, () => this.check())
@@ -46,20 +44,17 @@ export class SeedMonitor {
   }
 
   async check(): Promise<void> {
-    const { seeds, store, heartbeats, warn } = this.#parts
+    const { seeds, store, heartbeats, conditions } = this.#parts
     await Promise.all([...seeds].map(([id, address]) => this.#ask(id, address)))
     this.#conflict = undefined
-    if (this.#foreign.size === 0) return
+    if (this.#foreign.size === 0) return conditions.end('foreign-seeds')
     const ids = [...this.#foreign].sort((a, b) => a - b).join(', ')
     const found = `This broker's data belongs to cluster ${store.identity.clusterId}, but its seeds name brokers of another cluster (${ids}).`
     const livePeers = [...(heartbeats.view?.peers.values() ?? [])].filter(({ alive }) => alive)
     if (this.#foreign.size > livePeers.length)
       this.#conflict = `${found} Clusters cannot be merged: correct the seeds, or keep the data of one cluster and restart the other brokers with empty data folders (export their topics first).`
-    const message =
-      this.#conflict ??
-      `${found} Correct the seeds, or restart those brokers with empty data folders (export their topics first).`
-    if (message !== this.#logged) warn(message)
-    this.#logged = message
+    const advice = 'Correct the seeds, or restart those brokers with empty data folders.'
+    conditions.set('foreign-seeds', this.#conflict ?? `${found} ${advice}`)
   }
 
   async #ask(id: BrokerId, address: PeerAddress): Promise<void> {

@@ -60,6 +60,19 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
     return Object.values(this.tls).filter((tls) => tls !== undefined)
   }
 
+  expiries(): { readonly listener: string; readonly expiresInMs: number }[] {
+    return this.ports.flatMap((tls) => {
+      const expiresAtMs = tls.certificates()?.expiresAtMs
+      return expiresAtMs === undefined ? [] : { listener: tls.port, expiresInMs: expiresAtMs - Date.now() }
+    })
+  }
+
+  /** How this broker connects to others. 'loopback' is plaintext within one machine. */
+  get encryption(): string {
+    const { connectsWith, isLocal } = this.network
+    return connectsWith === 'plaintext' && isLocal ? 'loopback' : connectsWith
+  }
+
   start(): void {
     this.#ticker.runNow()
   }

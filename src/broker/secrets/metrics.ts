@@ -1,7 +1,6 @@
 import type { Metrics, Sample } from '../../observability/metrics.ts'
 import { fingerprintOf, type BrokerSecrets } from './broker-secrets.ts'
 
-/** `synod doctor` reads the last three of these (src/cli/doctor/secrets.ts). */
 export function describeSecretMetrics({ labelled }: Metrics, secrets: BrokerSecrets): void {
   labelled('tls_handshakes_total', 'New connections on ports with TLS.', ['listener', 'outcome'], async () =>
     secrets.ports.flatMap(({ port, handshakes }) =>
@@ -13,19 +12,13 @@ export function describeSecretMetrics({ labelled }: Metrics, secrets: BrokerSecr
     'Time until the certificate of a port expires. Negative after that.',
     ['listener'],
     async () =>
-      secrets.ports.flatMap((tls): Sample[] => {
-        const expiresAtMs = tls.certificates()?.expiresAtMs
-        return expiresAtMs === undefined ? [] : [[[tls.port], Math.floor((expiresAtMs - Date.now()) / 1000)]]
-      }),
+      secrets.expiries().map(({ listener, expiresInMs }) => [[listener], Math.floor(expiresInMs / 1000)]),
   )
   labelled(
     'internal_encryption',
     "How the broker connects to other brokers: 'certificates', 'secret', 'plaintext', or 'loopback' for plaintext within one machine.",
     ['kind'],
-    async () => {
-      const { connectsWith, isLocal } = secrets.network
-      return [[[connectsWith === 'plaintext' && isLocal ? 'loopback' : connectsWith], 1]]
-    },
+    async () => [[[secrets.encryption], 1]],
   )
   labelled(
     'cluster_secret_position',

@@ -11,6 +11,7 @@ export interface BrokerJson {
   readonly version?: string
   readonly featureLevelMax?: number
   readonly leaderCount: number
+  readonly disk?: string
 }
 
 /** A cluster as one of its brokers sees it. */
@@ -65,10 +66,12 @@ function clusterText(cluster: ClusterJson): string {
     broker.id,
     broker.url,
     broker.state,
+    broker.disk ?? '?',
     String(broker.leaderCount),
     broker.id === cluster.controller ? 'controller' : '',
     broker.version ?? '',
   ])
   const level = cluster.featureLevel === undefined ? '' : `, feature level ${cluster.featureLevel}`
-  return `cluster ${cluster.id}${level}\n${table(['broker', 'url', 'state', 'leads', 'role', 'version'], rows)}`
+  const controller = cluster.controller === undefined ? ', no controller' : ''
+  return `cluster ${cluster.id}${level}${controller}\n${table(['broker', 'url', 'state', 'disk', 'leads', 'role', 'version'], rows)}`
 }

@@ -7,14 +7,7 @@ import { whoAmI } from '../access/key-api.ts'
 import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
-import {
-  CALL_TIMEOUT_MS,
-  probeReadiness,
-  brokerAt,
-  probeCluster,
-  probePartitions,
-  probeSecrets,
-} from '../doctor/probe.ts'
+import { CALL_TIMEOUT_MS, probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
 import { checkCertificateFiles, checkSecrets } from '../doctor/secrets.ts'
@@ -138,13 +131,21 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
   try {
     const access = checkCaller(await whoAmI(url, { timeoutMs: CALL_TIMEOUT_MS }))
     if (access.level === 'problem') return [access]
+    // The partitions come first, because the probes of the links can block a link that drops large packets.
+    const partitions = await probePartitions(url).catch((error: unknown) => {
+      if (!(error instanceof CommandError)) throw error
+      return problem(
+        'topics',
+        `The state of the partitions is unknown. ${error.message}`,
+        'Run doctor again, or with the URL of another broker.',
+      )
+    })
     const cluster = await probeCluster(url)
-    const partitions = await probePartitions(url)
     return [
       access,
       ...checkCluster(cluster),
-      ...checkSecrets(await probeSecrets(cluster)),
-      ...checkPartitions(partitions, cluster.brokers.length),
+      ...checkSecrets(cluster.brokers),
+      ...('level' in partitions ? [partitions] : checkPartitions(partitions, cluster.brokers)),
     ]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error

@@ -34,7 +34,7 @@ async function waitForBroker({ id, url }: Started, deadline: number): Promise<st
 
 /** Undefined if the broker is ready. */
 export async function whyNotReady(url: string): Promise<string | undefined> {
-  const { hasResponded, isReady, reason } = await probeReadiness(url)
+  const { broker, isReady, reason } = await probeReadiness(url)
   if (isReady) return undefined
-  return reason ?? (hasResponded ? 'It gives no reason.' : 'It does not respond.')
+  return reason ?? (broker !== undefined ? 'It gives no reason.' : 'It does not respond.')
 }

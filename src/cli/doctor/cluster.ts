@@ -1,35 +1,7 @@
-import { ok, problem, warning, type Finding } from './finding.ts'
-
-/** A broker as the cluster reports it, plus the broker's own response. */
-export interface BrokerView {
-  readonly id: string
-  readonly url: string
-  readonly state: string
-  readonly reason?: string
-  /** The new store, while it is replacing a lost one. */
-  readonly pendingStore?: string
-  readonly version?: string
-  readonly disk?: string
-  readonly own: Readiness
-}
-
-/** A broker's response to /readyz. */
-export interface Readiness {
-  readonly hasResponded: boolean
-  readonly isReady: boolean
-  readonly reason: string | undefined
-  readonly clockWarning?: string | undefined
-  /** The broker's clock minus the local clock, accurate to about a second. Undefined without a `Date` header. */
-  readonly clockAheadMs: number | undefined
-  /** Set if the port is open, but the TLS handshake failed. */
-  readonly tlsFailure?: { readonly message: string } | undefined
-}
-
-export interface ClusterView {
-  readonly id: string
-  readonly controller: string | undefined
-  readonly brokers: readonly BrokerView[]
-}
+import { isLoopbackUrl } from '../../types/loopback.ts'
+import { ok, problem, reported, warning, type Finding } from './finding.ts'
+import { checkLinks, isSending } from './links.ts'
+import type { BrokerView, ClusterView } from './views.ts'
 
 /** Allows for network delay and for the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
@@ -40,20 +12,15 @@ export function checkCluster(cluster: ClusterView): readonly Finding[] {
   return [...findingsOf(cluster)]
 }
 
-function* findingsOf({ id, controller, brokers }: ClusterView): Generator<Finding> {
-  if (controller === undefined)
-    yield problem(
-      'cluster',
-      `Cluster ${id} has no controller: no majority of its brokers is connected.`,
-      'Start the missing brokers.',
-    )
-  else
-    yield ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`)
+function* findingsOf(cluster: ClusterView): Generator<Finding> {
+  const { brokers } = cluster
+  const hasController = brokers.some(({ report }) => report?.controller !== undefined)
+  yield* checkController(cluster)
   for (const broker of brokers) {
-    const faults = [...checkBroker(broker, controller !== undefined)]
-    if (faults.length > 0) yield* faults
-    else yield ok('cluster', `Broker ${broker.id} at ${broker.url} is ${broker.state} and ready.`)
+    const faults = [...checkBroker(broker, cluster, hasController)]
+    yield* faults.length > 0 ? faults : [healthy(broker)]
   }
+  yield* checkLinks(brokers)
   const versions = [...new Set(brokers.map(({ version }) => version ?? 'unknown'))]
   if (versions.length > 1)
     yield warning(
@@ -69,75 +36,122 @@ function* findingsOf({ id, controller, brokers }: ClusterView): Generator<Findin
     )
 }
 
-function* checkBroker(
-  { id, url, state, reason, pendingStore, disk, own }: BrokerView,
-  hasController: boolean,
-): Generator<Finding> {
+function* checkController({ id, brokers }: ClusterView): Generator<Finding> {
+  const [controller, ...rivals] = new Set(brokers.flatMap(({ report }) => report?.controller ?? []))
+  if (controller === undefined)
+    return yield problem(
+      'cluster',
+      `Cluster ${id} has no controller: no majority of its brokers is connected.`,
+      'Start the missing brokers, or repair the network between them.',
+    )
+  if (rivals.length === 0)
+    yield ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`)
+  else
+    yield warning(
+      'cluster',
+      `The brokers name different controllers: ${[controller, ...rivals].join(', ')}.`,
+      'This ends with the current election. If it lasts, check the network between the brokers.',
+    )
+}
+
+/** In a container, or behind a load balancer, a correct public URL need not lead from here to its broker. */
+function healthy({ id, url, state, own }: BrokerView): Finding {
+  const health = state === 'draining' ? 'draining' : 'alive'
+  if (own.broker === id) return ok('cluster', `Broker ${id} at ${url} is ${health} and ready.`)
+  return ok('cluster', `Broker ${id} is ${health} and ready. Its URL ${url} cannot be checked from here.`)
+}
+
+function* checkBroker(broker: BrokerView, cluster: ClusterView, hasController: boolean): Generator<Finding> {
+  const { id, url, state, reason, pendingStore, report, own } = broker
   // Such a broker runs, so the advice to start or remove it would be wrong.
   if (own.tlsFailure !== undefined)
-    return yield problem(
+    yield problem(
       'cluster',
       `The TLS handshake with broker ${id} fails. ${own.tlsFailure.message}`,
       'Check its publicUrl and its public.tls.certFile. `synod tls show FILE` describes a certificate.',
     )
-  if (state === 'dead' && own.hasResponded)
-    return yield problem(
-      'cluster',
-      `Broker ${id} responds at ${url}, but the other brokers cannot reach it.`,
-      'Check its log, that its internal port is reachable, and that all brokers use the same cluster secret.',
-    )
-  if (state === 'dead')
-    return yield problem(
-      'cluster',
-      `Broker ${id} at ${url} is down.`,
-      `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
-    )
-  if (state === 'fenced')
+  if (!isSending(broker, cluster.brokers)) {
+    if (own.tlsFailure === undefined) yield silent(broker, cluster.asked, hasController)
+    return
+  }
+  const fence =
+    state === 'fenced' ? { message: reason } : report?.conditions.find(({ name }) => name === 'fenced')
+  if (fence !== undefined)
     yield problem(
       'cluster',
-      `Broker ${id} is fenced and does not vote: ${inSentence(reason ?? 'its disk lost writes')}.`,
+      `Broker ${id} is fenced and does not vote: ${inSentence(fence.message ?? 'its disk lost writes')}.`,
       fencedAdvice(pendingStore !== undefined, hasController),
     )
-  if (!own.hasResponded)
-    yield problem(
+  else if (report?.ready === false)
+    yield (state === 'draining' ? warning : problem)(
       'cluster',
-      `Broker ${id} does not respond at ${url}, although the other brokers reach it.`,
-      'Check its publicUrl, and that clients can reach its public port.',
-    )
-  else if (!own.isReady)
-    yield (state === 'alive' ? problem : warning)(
-      'cluster',
-      `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it gives no reason')}.`,
+      `Broker ${id} is not ready: ${inSentence(report.reason ?? 'it gives no reason')}.`,
       'If it is starting or stopping, wait; otherwise see its log.',
     )
-  yield* checkDisk(id, disk)
-  yield* checkClock(id, own)
-}
-
-function* checkDisk(id: string, disk: string | undefined): Generator<Finding> {
-  if (disk === 'full')
+  else if (hasController && report !== undefined && report.controller === undefined)
     yield problem(
-      'disk',
-      `The disk of broker ${id} is nearly full: partitions that no other broker can lead refuse writes.`,
-      'Add space, or delete or trim topics.',
+      'cluster',
+      `Broker ${id} reaches no controller, although other brokers do.`,
+      'Check its link to the controller.',
     )
-  if (disk === 'stalled')
-    yield problem(
-      'disk',
-      `The disk of broker ${id} does not complete writes.`,
-      'Check the disk and its mount.',
+  if (own.broker === undefined && own.tlsFailure === undefined && !isLoopbackUrl(url))
+    yield warning(
+      'cluster',
+      `Broker ${id} runs, but does not respond at ${url} from here.`,
+      'If clients cannot reach it either, check its publicUrl and its public port.',
     )
-}
-
-function* checkClock(id: string, own: Readiness): Generator<Finding> {
-  if (own.clockWarning !== undefined)
-    yield warning('clock', `Broker ${id} reports: ${own.clockWarning}`, 'Check its time service (NTP).')
-  const apartMs = Math.abs(own.clockAheadMs ?? 0)
+  yield* checkOwnView(broker)
+  const apartMs = own.broker === id ? Math.abs(own.clockAheadMs ?? 0) : 0
   if (apartMs > CLOCK_APART_MS_MAX)
     yield warning(
       'clock',
       `The clock of broker ${id} differs from the local clock by ${(apartMs / 1_000).toFixed(0)} s.`,
       'Synchronize both with NTP. Timestamps and retention depend on the clock.',
+    )
+}
+
+/** No broker gets its heartbeats, and it has sent no report. */
+function silent({ id, url, state, own }: BrokerView, asked: string, hasController: boolean): Finding {
+  if (own.broker === id || state !== 'dead')
+    return problem(
+      'cluster',
+      `Broker ${id} runs, but no other broker gets its heartbeats.${own.broker === id && own.reason ? ` ${own.reason}` : ''}`,
+      'If it is starting, wait. Otherwise check its log, its internal port, and that all brokers use the same cluster secret.',
+    )
+  // Without a majority, the fault may be with the broker that was asked.
+  return hasController
+    ? problem(
+        'cluster',
+        `Broker ${id} at ${url} is down.`,
+        `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
+      )
+    : problem(
+        'cluster',
+        `Broker ${id} at ${url} is down, or cut off from broker ${asked}.`,
+        'Start it. If it runs, check the network, and run doctor on its machine.',
+      )
+}
+
+/** Other checks cover the conditions that are left out here. */
+function* checkOwnView({ id, report, failedProbes, disk }: BrokerView): Generator<Finding> {
+  for (const { name, message } of report?.conditions ?? []) {
+    if (/^(?:fenced|no-controller|partitions-.*)$/.test(name)) continue
+    const about = /^(?:disk|damaged)/.test(name)
+      ? 'disk'
+      : /^(?:clock|future)/.test(name)
+        ? 'clock'
+        : 'cluster'
+    yield reported(about, id, name, message)
+  }
+  if (report === undefined && (disk === 'full' || disk === 'stalled'))
+    yield reported('disk', id, `disk-${disk}`, `The disk is ${disk === 'full' ? 'nearly full' : disk}.`)
+  if (report === undefined || failedProbes === undefined)
+    yield warning(
+      'cluster',
+      report === undefined
+        ? `Broker ${id} runs, but sent no report: its disk, its clock and its links are unknown.`
+        : `It is unknown whether large messages from broker ${id} arrive: it sent no results of its probes.`,
+      'Run doctor with the URL of that broker.',
     )
 }
 

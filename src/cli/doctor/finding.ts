@@ -1,7 +1,19 @@
+import { CONDITIONS, type ConditionName } from '../../types/events/health.ts'
+
 /** The result of one check, with advice unless the check passed. */
 export interface Finding {
   readonly about:
-    'node' | 'settings' | 'folder' | 'disk' | 'ports' | 'clock' | 'access' | 'secrets' | 'cluster' | 'topics'
+    | 'node'
+    | 'settings'
+    | 'folder'
+    | 'disk'
+    | 'ports'
+    | 'clock'
+    | 'access'
+    | 'secrets'
+    | 'cluster'
+    | 'network'
+    | 'topics'
   readonly level: 'ok' | 'warning' | 'problem'
   readonly sentence: string
   readonly todo?: string
@@ -16,6 +28,14 @@ export function ok(about: About, sentence: string): Finding {
 /** Something works but is degraded or at risk. */
 export function warning(about: About, sentence: string, todo: string): Finding {
   return { about, level: 'warning', sentence, todo }
+}
+
+/** A broker's own account of an unhealthy state. A newer broker may name one that this version does not know. */
+export function reported(about: About, broker: string, name: string, message: string): Finding {
+  const { level, advice } = Object.hasOwn(CONDITIONS, name)
+    ? CONDITIONS[name as ConditionName]
+    : ({ level: 'warning', advice: "See that broker's log." } as const)
+  return { about, level, sentence: `Broker ${broker} reports: ${message}`, todo: advice }
 }
 
 /** Something does not work. */

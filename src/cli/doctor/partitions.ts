@@ -1,7 +1,9 @@
+import type { ConditionName } from '../../types/events/health.ts'
 import { inSyncNeeded } from '../../types/majority.ts'
 import type { PartitionJson } from '../topic-api.ts'
 import { BROKERS_WANTED } from './cluster.ts'
-import { ok, problem, warning, type Finding } from './finding.ts'
+import { ok, problem, reported, warning, type Finding } from './finding.ts'
+import type { BrokerHealth } from './views.ts'
 
 /** The settings of a topic that can make it refuse writes. */
 export interface TopicRules {
@@ -22,6 +24,8 @@ interface Check {
   /** Completes '2 of 6 partitions …'. */
   readonly text: string
   readonly todo: string
+  /** The brokers' own reports of the same fault. They also cover internal topics, and other brokers' links. */
+  readonly condition?: ConditionName
 }
 
 const EXAMPLES_MAX = 3
@@ -31,11 +35,19 @@ const CHECKS: readonly Check[] = [
     level: problem,
     applies: (each) => !hasLeader(each),
     text: 'have no leader',
+    condition: 'partitions-without-leader',
     todo: 'Start the brokers that hold their replicas. `synod topic show` lists them.',
   },
   {
+    level: warning,
+    applies: (each) => hasLeader(each) && !isKnown(each),
+    text: 'are in an unknown state, because their leader did not respond',
+    todo: 'Run doctor again. If this lasts, check the links to their leaders, which `synod topic show` lists.',
+  },
+  {
     level: problem,
-    applies: (each) => hasLeader(each) && inSyncCount(each) < neededCount(each),
+    applies: (each) => isKnown(each) && each.inSync.length < neededCount(each),
+    condition: 'partitions-below-min-in-sync',
     text: 'refuse writes because too few replicas are in sync',
     todo: 'Start the missing brokers, add replicas, or lower minInSync of the topic.',
   },
@@ -55,7 +67,10 @@ const CHECKS: readonly Check[] = [
   {
     level: warning,
     applies: (each) =>
-      hasLeader(each) && inSyncCount(each) >= neededCount(each) && inSyncCount(each) < each.replicas.length,
+      isKnown(each) &&
+      each.inSync.length >= neededCount(each) &&
+      each.replicas.some((id) => !each.inSync.includes(id)),
+    condition: 'partitions-under-replicated',
     text: 'have replicas that are not in sync',
     todo: 'Start any missing brokers and wait for the replicas to catch up.',
   },
@@ -71,29 +86,37 @@ const CHECKS: readonly Check[] = [
 /** Which partitions refuse writes, and which tolerate fewer failures than they should. */
 export function checkPartitions(
   partitions: readonly PartitionView[],
-  brokerCount: number,
+  brokers: readonly BrokerHealth[],
 ): readonly Finding[] {
-  if (partitions.length === 0) return [ok('topics', 'There are no topics yet.')]
-  const findings = CHECKS.flatMap(({ level, applies, text, todo }) => {
-    const found = partitions.filter((each) => applies(each, brokerCount))
-    if (found.length === 0) return []
+  const findings = CHECKS.flatMap(({ level, applies, text, todo, condition }) => {
+    const found = partitions.filter((each) => applies(each, brokers.length))
+    if (found.length === 0) return reportsOf(condition, brokers)
     return level(
       'topics',
       `${found.length} of ${partitions.length} partitions ${text}: ${examples(found)}.`,
       todo,
     )
   })
-  return findings.length > 0
-    ? findings
-    : [ok('topics', `All ${partitions.length} partitions have a leader and are in sync.`)]
+  if (findings.length > 0) return findings
+  if (partitions.length === 0) return [ok('topics', 'There are no topics yet.')]
+  return [ok('topics', `All ${partitions.length} partitions have a leader and are in sync.`)]
+}
+
+function reportsOf(condition: ConditionName | undefined, brokers: readonly BrokerHealth[]): Finding[] {
+  return brokers.flatMap(({ id, report }) =>
+    (report?.conditions ?? []).flatMap(({ name, message }) =>
+      name === condition ? reported('topics', id, name, message) : [],
+    ),
+  )
 }
 
 function hasLeader({ leader }: PartitionView): boolean {
   return leader !== undefined && leader !== null
 }
 
-function inSyncCount({ inSync, replicas }: PartitionView): number {
-  return (inSync ?? replicas).length
+/** Only the leader knows which replicas are in sync. */
+function isKnown(partition: PartitionView): partition is PartitionView & { inSync: readonly string[] } {
+  return hasLeader(partition) && Array.isArray(partition.inSync)
 }
 
 function neededCount({ config, replicas }: PartitionView): number {

@@ -1,23 +1,45 @@
 import { isDowngrade } from '../access/credentials.ts'
 import { fetchTrust, handshakeError } from '../access/trust.ts'
 import { readCluster } from '../commands/cluster.ts'
-import { addressOf, call, fetchFromBroker, ProblemError } from '../http.ts'
+import { addressOf, callJson, fetchFromBroker, ProblemError } from '../http.ts'
 import { getTopic, listTopicNames } from '../topic-api.ts'
-import type { ClusterView, Readiness } from './cluster.ts'
+import type { BrokerHealth, BrokerView, ClusterView, Readiness } from './views.ts'
 import type { PartitionView } from './partitions.ts'
-import type { SecretsView } from './secrets.ts'
 
 export const CALL_TIMEOUT_MS = 5_000
 const TOPICS_AT_ONCE = 8
 
-/** Asks one broker about the cluster and each broker about itself. Errors: as `callJson`. */
+/** A broker waits for peers behind broken links. */
+const HEALTH_TIMEOUT_MS = 30_000
+
+/**
+ * Asks one broker for the views of all. The public URLs of the others may be unreachable from here, so they are only a
+ * second way to a broker that the first cannot reach. Errors: as `callJson`.
+ */
 export async function probeCluster(url: string): Promise<ClusterView> {
   const cluster = await readCluster(url, { timeoutMs: CALL_TIMEOUT_MS })
-  const brokers = cluster.brokers.map(async (broker) => ({
-    ...broker,
-    own: await probeReadiness(broker.url, isDowngrade(url, broker.url) ? fetchWithoutKey : fetchFromBroker),
-  }))
-  return { ...cluster, brokers: await Promise.all(brokers) }
+  const health = await readHealth(url)
+  const brokers = await Promise.all(
+    cluster.brokers.map(async (broker): Promise<BrokerView> => ({
+      ...broker,
+      ...health.items.find(({ id }) => id === broker.id),
+      own: await probeReadiness(broker.url, isDowngrade(url, broker.url) ? fetchWithoutKey : fetchFromBroker),
+    })),
+  )
+  const beyond = brokers.find(
+    (each) => each.report === undefined && each.own.broker === each.id && !isDowngrade(url, each.url),
+  )
+  const more = beyond && (await readHealth(beyond.url).catch(() => undefined))
+  const completed = brokers.map((broker) =>
+    broker.failedProbes === undefined
+      ? { ...broker, ...more?.items.find(({ id }) => id === broker.id) }
+      : broker,
+  )
+  return { id: cluster.id, asked: health.broker, brokers: completed }
+}
+
+function readHealth(url: string): Promise<{ broker: string; items: readonly BrokerHealth[] }> {
+  return callJson(url, 'v1/cluster/health', { timeoutMs: HEALTH_TIMEOUT_MS })
 }
 
 function fetchWithoutKey(url: string | URL, init: RequestInit = {}): Promise<Response> {
@@ -29,29 +51,19 @@ export async function probeReadiness(url: string, send = fetchFromBroker): Promi
     const response = await send(addressOf(url, 'readyz'), {
       signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
     })
-    const body = (await response.json()) as { readonly reason?: string; readonly clockWarning?: string }
-    const broker = response.headers.get('synod-broker')
+    const body = (await response.json()) as { readonly reason?: string }
     const dateMs = Date.parse(response.headers.get('date') ?? '')
     return {
-      hasResponded: broker !== null,
+      broker: response.headers.get('synod-broker') ?? undefined,
       isReady: response.ok,
       reason: body.reason,
-      clockWarning: body.clockWarning,
       clockAheadMs: Number.isNaN(dateMs) ? undefined : dateMs - Date.now(),
     }
   } catch (error) {
     // Any failure means that no broker responds at this URL.
     const tlsFailure = handshakeError(url, error)
-    return { hasResponded: false, isReady: false, reason: undefined, clockAheadMs: undefined, tlsFailure }
+    return { broker: undefined, isReady: false, reason: undefined, clockAheadMs: undefined, tlsFailure }
   }
-}
-
-export function probeSecrets({ brokers }: ClusterView): Promise<SecretsView[]> {
-  const views = brokers.map(async ({ id, url }) => {
-    const reading = call(url, 'metrics', { timeoutMs: CALL_TIMEOUT_MS }).then((response) => response.text())
-    return { id, metrics: await reading.catch(() => undefined) }
-  })
-  return Promise.all(views)
 }
 
 /** The id of the broker at this URL, if one responds. Any program may listen there, so it gets no key. */

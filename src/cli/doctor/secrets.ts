@@ -1,13 +1,13 @@
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../listener/certificates.ts'
 import { messageOf } from '../exit-codes.ts'
 import { durationText } from '../output.ts'
+import type { Report } from './views.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
-/** What one running broker has loaded. */
-export interface SecretsView {
+/** What one broker has loaded. */
+interface SecretsView {
   readonly id: string
-  /** Undefined if the broker's metrics could not be read. */
-  readonly metrics: string | undefined
+  readonly report?: Pick<Report, 'fingerprints' | 'encryption' | 'certificates'> | undefined
 }
 
 const RENEW = 'Replace its files; no restart is needed (docs/encryption.md#renew-a-certificate).'
@@ -40,7 +40,7 @@ export function checkSecrets(brokers: readonly SecretsView[]): Finding[] {
 
 /** Says nothing about plaintext on loopback, and calls the traffic encrypted only if every broker has said so. */
 function checkEncryption(brokers: readonly SecretsView[]): Finding[] {
-  const kinds = brokers.map(({ metrics }) => samplesOf(metrics, 'internal_encryption')[0]?.label)
+  const kinds = brokers.map(({ report }) => report?.encryption)
   const using = (kind: string) => brokers.filter((_, index) => kinds[index] === kind).map(({ id }) => id)
   const plain = using('plaintext')
   if (plain.length > 0) {
@@ -70,14 +70,17 @@ function checkEncryption(brokers: readonly SecretsView[]): Finding[] {
 /** Reports each certificate that needs attention, or else the next one to expire. */
 function checkCertificates(brokers: readonly SecretsView[]): Finding[] {
   const findings = brokers
-    .flatMap(({ id, metrics }) =>
-      samplesOf(metrics, 'certificate_expires_seconds').map(({ label, value }) => ({ id, label, value })),
+    .flatMap(({ id, report }) => report?.certificates.map((certificate) => ({ id, ...certificate })) ?? [])
+    .toSorted((a, b) => a.expiresInSeconds - b.expiresInSeconds)
+    .map(({ id, listener, expiresInSeconds }) =>
+      checkExpiry(`The ${listener} certificate of broker ${id}`, expiresInSeconds * 1_000),
     )
-    .toSorted((a, b) => a.value - b.value)
-    .map(({ id, label, value }) => checkExpiry(`The ${label} certificate of broker ${id}`, value * 1_000))
   const faults = findings.filter(({ level }) => level !== 'ok')
   if (faults.length > 0) return faults
-  return findings.slice(0, 1).map(({ sentence }) => ok('secrets', `${sentence} No other expires earlier.`))
+  const rest = brokers.every(({ report }) => report !== undefined)
+    ? 'No other expires earlier.'
+    : 'Those of the brokers without a report are unknown.'
+  return findings.slice(0, 1).map(({ sentence }) => ok('secrets', `${sentence} ${rest}`))
 }
 
 function checkExpiry(subject: string, leftMs: number): Finding {
@@ -87,14 +90,7 @@ function checkExpiry(subject: string, leftMs: number): Finding {
 }
 
 function checkClusterSecrets(brokers: readonly SecretsView[]): Finding[] {
-  const known = brokers
-    .filter(({ metrics }) => metrics !== undefined)
-    .map(({ id, metrics }) => ({
-      id,
-      fingerprints: samplesOf(metrics, 'cluster_secret_position')
-        .toSorted((a, b) => a.value - b.value)
-        .map(({ label }) => label),
-    }))
+  const known = brokers.flatMap(({ id, report }) => (report ? { id, fingerprints: report.fingerprints } : []))
   if (known.every(({ fingerprints }) => fingerprints.length === 0)) return []
   const lists = known.map(
     ({ id, fingerprints }) => `broker ${id} has ${fingerprints.join(' and ') || 'none'}`,
@@ -116,7 +112,7 @@ function checkClusterSecrets(brokers: readonly SecretsView[]): Finding[] {
     const todo = `Give all brokers the same file, and wait 10 seconds. ${wait}`
     return [warning('secrets', `The cluster secrets differ: ${lists.join('; ')}.`, todo)]
   }
-  const unknown = brokers.filter(({ metrics }) => metrics === undefined).map(({ id }) => id)
+  const unknown = brokers.filter(({ report }) => report === undefined).map(({ id }) => id)
   if (unknown.length > 0)
     return [
       warning('secrets', `The cluster secrets of broker ${unknown.join(', ')} could not be compared.`, wait),
@@ -125,10 +121,4 @@ function checkClusterSecrets(brokers: readonly SecretsView[]): Finding[] {
   const more =
     others.length === 0 ? '.' : `, and also accept ${others.join(' and ')}. The rotation can continue.`
   return [ok('secrets', `All brokers sign with the cluster secret ${signing}${more}`)]
-}
-
-/** The samples of a metric with one label. */
-function samplesOf(metrics: string | undefined, name: string): { label: string; value: number }[] {
-  const lines = metrics?.split('\n').filter((line) => line.startsWith(`synod_${name}{`)) ?? []
-  return lines.map((line) => ({ label: line.split('"')[1] ?? '', value: Number(line.split(' ')[1]) }))
 }

@@ -86,7 +86,7 @@ export const brokerSchema = z
     disk: z
       .enum(['ok', 'full', 'stalled'])
       .optional()
-      .describe('Whether the broker’s disk accepts writes. Omitted for a dead broker.'),
+      .describe('Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.'),
     lag: z
       .object({ slots: count('In log entries.'), ms: count('In milliseconds.') })
       .optional()

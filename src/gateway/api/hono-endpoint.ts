@@ -97,6 +97,8 @@ function run(
   return new Promise((resolve, reject) => {
     const fetch = async (webRequest: Request): Promise<Response> => {
       const result = await app.fetch(webRequest, env)
+      // The metrics read the status before the adapter has written it.
+      response.statusCode = result.status
       resolve()
       return result
     }

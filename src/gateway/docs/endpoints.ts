@@ -10,6 +10,7 @@ import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
 import { STATISTICS_ENDPOINTS } from '../admin/statistics.ts'
+import { HEALTH_ENDPOINT } from '../admin/health.ts'
 import { STOP_CHECK_ENDPOINT } from '../admin/stop-check.ts'
 import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
 import type { Endpoint } from '../api/endpoint.ts'
@@ -47,6 +48,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   STOP_CHECK_ENDPOINT,
+  HEALTH_ENDPOINT,
   ...STATISTICS_ENDPOINTS,
   CLUSTER_EVENTS_ENDPOINT,
   KILL_ENDPOINT,

@@ -176,6 +176,7 @@ export class UpgradeHandler {
         handshake.account,
         handshake.meter,
       )
+      handshake.options.traffic.responded(handshake.operationId, 101)
       serve(prepared.open(connection))
     })
     webSockets.off('headers', addHeaders)

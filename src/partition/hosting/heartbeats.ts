@@ -41,7 +41,8 @@ export class Heartbeats {
   #isDraining = false
   #isFull = false
   readonly #slowDisk = new SlowDisk()
-  #diskTroubleAtMs = -Infinity
+  #diskSlowAtMs = -Infinity
+  #fullChangedAtMs = -Infinity
   #isStarted = false
   readonly #checkPauses: PauseDetector
   readonly #sendPauses: PauseDetector
@@ -65,6 +66,10 @@ export class Heartbeats {
     return this.#view?.peers.get(broker)?.alive ?? false
   }
 
+  isHeard(peer: BrokerId): boolean {
+    return this.#options.detector.isHeard(peer)
+  }
+
   lastContact(peer: BrokerId): ReturnType<Detector['lastContact']> {
     return this.#options.detector.lastContact(peer)
   }
@@ -81,7 +86,11 @@ export class Heartbeats {
 
   /** When the local disk was last slow, became full, or stopped being full. -Infinity if never. */
   get diskTroubleAtMs(): number {
-    return this.#diskTroubleAtMs
+    return Math.max(this.#diskSlowAtMs, this.#fullChangedAtMs)
+  }
+
+  get diskSlowAtMs(): number {
+    return this.#diskSlowAtMs
   }
 
   /** The peer is alive, is not fenced, and runs on its registered store, as far as that is known. */
@@ -123,7 +132,7 @@ export class Heartbeats {
   setFull(isFull: boolean): void {
     if (isFull === this.#isFull) return
     this.#isFull = isFull
-    this.#diskTroubleAtMs = this.#options.clock.nowMs()
+    this.#fullChangedAtMs = this.#options.clock.nowMs()
     if (!this.#isStarted) return
     this.#sendAll()
     this.#check()
@@ -144,7 +153,8 @@ export class Heartbeats {
 
   received(from: BrokerId, heartbeat: Heartbeat): void {
     const { detector, lossDetector, time, clock } = this.#options
-    time.heard(from, heartbeat.wallMs)
+    const ageMaxMs = detector.ageMaxMs(from, heartbeat, clock.nowMs())
+    if (ageMaxMs !== undefined) time.heard(from, heartbeat.wallMs, ageMaxMs)
     const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
     this.events.emit('heartbeat', from, isNewProcess)
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
@@ -169,7 +179,7 @@ export class Heartbeats {
   #sendAll(): void {
     const { detector, store, clock } = this.#options
     const oldestPendingMs = this.#withoutPauses(store.usage().oldestPendingMs)
-    if (this.#slowDisk.look(oldestPendingMs)) this.#diskTroubleAtMs = clock.nowMs()
+    if (this.#slowDisk.look(oldestPendingMs)) this.#diskSlowAtMs = clock.nowMs()
     detector.setSelf({
       oldestPendingMs,
       draining: this.#isDraining,

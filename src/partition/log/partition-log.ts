@@ -1,4 +1,5 @@
 import { isLeaderless, SynodError } from '../../errors.ts'
+import type { Traffic } from '../../observability/traffic.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type {
@@ -29,17 +30,24 @@ export class PartitionLog implements Log {
   readonly #registry: Registry
   readonly #router: Router
   readonly #metadata: Placements
+  readonly #traffic: Traffic
   readonly #calls: ReturnType<typeof defineRecordCalls>
   readonly #produceTimeoutMs: number
 
   constructor(
-    { registry, router, metadata }: { registry: Registry; router: Router; metadata: Placements },
+    {
+      registry,
+      router,
+      metadata,
+      traffic,
+    }: { registry: Registry; router: Router; metadata: Placements; traffic: Traffic },
     disk: { readonly refusesWrites: boolean },
     produceTimeoutMs: number,
   ) {
     this.#registry = registry
     this.#router = router
     this.#metadata = metadata
+    this.#traffic = traffic
     this.#calls = defineRecordCalls(router.calls, registry, disk)
     this.#produceTimeoutMs = produceTimeoutMs
   }
@@ -60,7 +68,9 @@ export class PartitionLog implements Log {
     const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
     const timeoutMs = this.#produceTimeoutMs
     const request = { batch, acks, timeoutMs, isIdempotent: idempotency !== undefined, isShared: false }
-    return this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs)
+    const receipt = await this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs)
+    if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
+    return receipt
   }
 
   async read(request: ReadRequest): Promise<ReadResult> {

@@ -71,7 +71,10 @@ export class Inspector {
       logStart: partition?.logStart ?? 0,
       highWatermark: partition?.highWatermark ?? 0,
       sizeBytes: store.groupBytes(group),
-      replicas: paxos.progress(clock.moment()),
+      // Only the leader knows which replicas are in sync. A follower may be missing entries without noticing.
+      replicas: paxos
+        .progress(clock.moment())
+        .map((each) => (paxos.role === 'leader' ? each : { ...each, inSync: false })),
     }
   }
 

@@ -4,6 +4,7 @@ import { ClockMonitor } from '../../../src/broker/monitors/clock-monitor.ts'
 import { ClusterTime } from '../../../src/detector/cluster-time.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
+import { openConditions } from './open-conditions.ts'
 
 test('each clock fault is logged once', () => {
   const clock = new VirtualClock()
@@ -11,13 +12,13 @@ test('each clock fault is logged once', () => {
   const time = new ClusterTime({ nowMs: () => clock.nowMs(), wallMs })
   const peers = [2, 3].map(brokerId)
   time.setPeers(peers)
-  const setPeersAhead = (ms: number) => peers.forEach((peer) => time.heard(peer, wallMs() + ms))
-  const warnings: string[] = []
+  const setPeersAhead = (ms: number) => peers.forEach((peer) => time.heard(peer, wallMs() + ms, 0))
+  const { conditions, warnings } = openConditions(clock)
   const monitor = new ClockMonitor({
     time,
     clock,
     registry: { partitions: () => [] },
-    warn: (sentence) => void warnings.push(sentence),
+    conditions,
   })
   monitor.start()
   clock.advance(30_000)

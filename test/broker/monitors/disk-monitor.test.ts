@@ -2,11 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DiskMonitor } from '../../../src/broker/monitors/disk-monitor.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
+import { openConditions } from './open-conditions.ts'
 
 function open() {
   const clock = new VirtualClock()
   const disk = { freeBytes: 100, full: false, error: undefined as Error | undefined }
-  const warnings: string[] = []
+  const { conditions, warnings } = openConditions(clock)
   const looks: boolean[] = []
   const monitor = new DiskMonitor({
     store: {
@@ -17,7 +18,7 @@ function open() {
     },
     clock,
     fullDisk: { update: (isFull) => void looks.push(isFull) },
-    warn: (sentence) => void warnings.push(sentence),
+    conditions,
   })
   const pass = async (ms: number) => {
     clock.advance(ms)

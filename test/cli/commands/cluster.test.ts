@@ -19,8 +19,8 @@ test('synod cluster shows brokers and controller', async (t) => {
   )
   const text = (await runCommand(cluster, 'cluster', '--url', url)).lines.join('\n')
   assert.match(text, /cluster c1/)
-  assert.match(text, /1 +http:\/\/127\.0\.0\.1:8080 +alive +3 +controller +0\.1\.0/)
-  assert.match(text, /2 +http:\/\/127\.0\.0\.1:8081 +dead +0/)
+  assert.match(text, /1 +http:\/\/127\.0\.0\.1:8080 +alive +\? +3 +controller +0\.1\.0/)
+  assert.match(text, /2 +http:\/\/127\.0\.0\.1:8081 +dead +\? +0/)
   const address = url.replace('http://', '')
   const json = (await runCommand(cluster, 'cluster', '--json', '--url', address)).lines
   assert.deepEqual(JSON.parse(json[0] ?? ''), { id: 'c1', controller: '1', brokers: BROKERS })

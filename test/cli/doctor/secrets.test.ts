@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Report } from '../../../src/cli/doctor/views.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { checkCertificateFiles, checkSecrets } from '../../../src/cli/doctor/secrets.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -8,14 +9,21 @@ import { LOCALHOST, replaceFile, TestCertificates } from '../../support/tls/cert
 const textOf = (findings: readonly Finding[]) =>
   findings.map(({ level, sentence }) => `${level}: ${sentence}`).join('\n')
 
-const check = (metrics: readonly (string | undefined)[]) =>
-  textOf(checkSecrets(metrics.map((text, index) => ({ id: String(index + 1), metrics: text }))))
+const check = (reports: readonly (Partial<Report> | undefined)[]) =>
+  textOf(
+    checkSecrets(
+      reports.map((report, index) => ({
+        id: String(index + 1),
+        report: report && { fingerprints: [], certificates: [], ...report },
+      })),
+    ),
+  )
 
 /** Each letter is a fingerprint. Undefined is a broker that does not respond. */
 function secrets(...brokers: readonly (string | undefined)[]): string {
-  const sample = (letter: string, index: number) =>
-    `synod_cluster_secret_position{fingerprint="${letter}"} ${index + 1}`
-  return check(brokers.map((letters) => letters?.split('').map(sample).join('\n')))
+  return check(
+    brokers.map((letters) => (letters === undefined ? undefined : { fingerprints: letters.split('') })),
+  )
 }
 
 test('a rotation may continue only when every broker has the same secrets in the same order', () => {
@@ -36,7 +44,9 @@ test('a rotation may continue only when every broker has the same secrets in the
 
 test('reports the certificates of running brokers from 14 days before they expire', () => {
   const days = (...counts: number[]) =>
-    check(counts.map((count) => `synod_certificate_expires_seconds{listener="internal"} ${count * 86_400}`))
+    check(
+      counts.map((count) => ({ certificates: [{ listener: 'internal', expiresInSeconds: count * 86_400 }] })),
+    )
   assert.match(days(90, 15), /^ok: The internal certificate of broker 2 expires in 15 days\. No other/)
   assert.match(
     days(13, 90, -3),
@@ -46,7 +56,7 @@ test('reports the certificates of running brokers from 14 days before they expir
 
 test('calls the traffic between brokers encrypted only if every broker says so', () => {
   const using = (...kinds: (string | undefined)[]) =>
-    check(kinds.map((kind) => kind && `synod_internal_encryption{kind="${kind}"} 1`))
+    check(kinds.map((encryption) => (encryption === undefined ? undefined : { encryption })))
   assert.equal(using('secret', 'secret'), 'ok: Brokers encrypt their traffic with the cluster secret.')
   assert.equal(using('secret', undefined), '')
   assert.equal(using('loopback', 'loopback'), '')

@@ -10,9 +10,9 @@ import { changesMembers } from '../swarm.ts'
 const TOPICS_MAX = 1_000_000
 /**
  * The timers of an idle broker: heartbeats, disk space, consistency checks, saving the peers' journal positions, two
- * controller loops, peer reachability, the clock check and the seed check.
+ * controller loops, peer reachability, and the checks of the clock, the seeds and the health.
  */
-const TIMERS_MAX = 9
+const TIMERS_MAX = 10
 /** Additional timers after membership changes: polling by a metadata learner, and notifying removed brokers. */
 const CHANGE_TIMERS_MAX = 5
 

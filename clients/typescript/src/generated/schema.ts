@@ -720,6 +720,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/cluster/health": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show what each broker knows about its health
+         * @description Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+         */
+        get: operations["getClusterHealth"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/rates": {
         parameters: {
             query?: never;
@@ -2208,7 +2228,7 @@ export interface components {
              */
             membership: "active" | "draining";
             /**
-             * @description Whether the broker’s disk accepts writes. Omitted for a dead broker.
+             * @description Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
              * @enum {string}
              */
             disk?: "ok" | "full" | "stalled";
@@ -3854,7 +3874,7 @@ export interface components {
             recordsPerSecond?: number;
             latency?: components["schemas"]["StageLatencies"];
             /**
-             * @description Whether the broker’s disk accepts writes. Omitted for a dead broker.
+             * @description Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
              * @enum {string}
              */
             disk?: "ok" | "full" | "stalled";
@@ -3968,6 +3988,74 @@ export interface components {
              * @description The number of its replicas.
              */
             replicaCount: number;
+        };
+        ClusterHealth: {
+            /**
+             * @description The responding broker.
+             * @example 1
+             */
+            broker: string;
+            items: components["schemas"]["BrokerHealth"][];
+        };
+        BrokerHealth: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            report?: components["schemas"]["HealthReport"];
+            /** @description Its links that carry heartbeats, but not requests. Omitted if that is unknown. */
+            failedProbes?: components["schemas"]["FailedProbe"][];
+        };
+        HealthReport: {
+            /** @description Whether its `/readyz` passes. */
+            ready: boolean;
+            /** @description Why it is not ready. */
+            reason?: string;
+            /**
+             * @description Omitted if the broker reaches none.
+             * @example 1
+             */
+            controller?: string;
+            /** @description The members whose heartbeats do not arrive. */
+            unheard: string[];
+            /** @description Its unhealthy states, except those of peers and links. */
+            conditions: components["schemas"]["HealthCondition"][];
+            /** @description Of its cluster secrets. It signs with the first. */
+            fingerprints: string[];
+            /** @description How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`. */
+            encryption: string;
+            /** @description Of its ports that have TLS. */
+            certificates: components["schemas"]["HealthCertificate"][];
+        };
+        HealthCondition: {
+            /** @description Such as `disk-slow`. The manual’s page on monitoring lists the names. */
+            name: string;
+            /** @description What the broker has found. */
+            message: string;
+            /**
+             * Format: int64
+             * @description For how long it has lasted.
+             */
+            lastedMs: number;
+        };
+        HealthCertificate: {
+            /** @description `public` or `internal`. */
+            listener: string;
+            /** @description Negative after it has expired. */
+            expiresInSeconds: number;
+        };
+        FailedProbe: {
+            /**
+             * @description The broker to which the requests were sent.
+             * @example 1
+             */
+            peer: string;
+            /**
+             * @description `drops-large`: a small request passed, and one of 16 KiB did not.
+             * @enum {string}
+             */
+            outcome: "no-response" | "drops-large";
         };
         Rates: {
             /**
@@ -10099,6 +10187,75 @@ export interface operations {
             };
             /** @description `not-found` */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getClusterHealth: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description One entry per member. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ClusterHealth"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -156,8 +156,9 @@ class Ingest {
       context.options.log.error({ error, requestId: context.requestId }, 'An ingest failed')
     const isIdempotent = appendOptions.idempotency !== undefined
     const problem = ingestProblem(context, this.#receipts, { error, isIdempotent })
-    if (problem === undefined) this.#response.end(this.#receipts.takenCount)
-    else this.#response.fail(problem, isIdempotent)
+    if (problem === undefined) return this.#response.end(this.#receipts.takenCount)
+    context.options.traffic.failed(problem.code)
+    this.#response.fail(problem, isIdempotent)
   }
 
   /** Reads until the body ends or the ingest stops. Errors: 'request-timeout', 'overloaded', and those of a line. */

@@ -1,0 +1,171 @@
+import { z } from 'zod'
+import { SynodError } from '../../errors.ts'
+import { encodeBody, json, type Call } from '../../partition/routing/call.ts'
+import { sleep } from '../../time/clock.ts'
+import { sharedRun } from '../../time/shared-run.ts'
+import { Throttle } from '../../time/throttle.ts'
+import type { BrokerHealth, FailedProbe, HealthReport } from '../../types/events/health.ts'
+import { brokerId, CONTROLLER_GROUP, type BrokerId } from '../../types/ids.ts'
+import type { Engine } from '../engine.ts'
+import { fingerprintOf } from '../secrets/broker-secrets.ts'
+
+/** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */
+const PATIENCE_MS = 4_500
+const RETRY_MS = 100
+/** Shorter than the silence after which a lane reconnects, so that the result still gets out on a lane in use. */
+const LARGE_TIMEOUT_MS = 2_500
+/** More than a jumbo frame. */
+const LARGE_BYTES = 16 * 1024
+/** Each broker probes the peers that follow it by id, so the traffic grows only linearly in a large cluster. */
+const PROBED_PEERS_MAX = 16
+/** A large request blocks a lane that drops it for seconds, so no caller may cause more of them than this allows. */
+const PROBES_CACHED_MS = 10_000
+
+/**
+ * Gathers what every broker knows about its own health, over the internal port, so that a client needs to reach only one.
+ * Nothing here runs in the background.
+ */
+export class HealthReports {
+  readonly #engine: Engine
+  readonly #whyNotReady: () => string | undefined
+  readonly #throttle: Throttle
+  /** Its request names a broker. Another broker passes it on, because its own link may work. */
+  readonly #reportCall: Call<BrokerId, HealthReport | undefined>
+  readonly #probesCall: Call<undefined, readonly FailedProbe[]>
+  readonly #echoCall: Call<string, undefined>
+  #probes: { readonly result: Promise<FailedProbe[]>; readonly atMs: number } | undefined
+
+  constructor(engine: Engine, whyNotReady: () => string | undefined) {
+    this.#engine = engine
+    this.#whyNotReady = whyNotReady
+    this.#throttle = new Throttle(engine.clock)
+    const { calls } = engine.router
+    const effect = () => 'read-only' as const
+    this.#reportCall = calls.define({
+      name: 'health-report',
+      request: json(z.number().transform(brokerId)),
+      reply: json(),
+      effect,
+      run: (broker) => (broker === calls.self ? this.#own() : this.#ask(broker, broker)),
+    })
+    this.#probesCall = calls.define({
+      name: 'probe-links',
+      request: json(),
+      reply: json(),
+      effect,
+      run: () => this.#probeAll(),
+    })
+    this.#echoCall = calls.define({
+      name: 'echo',
+      request: json(),
+      reply: json(),
+      effect,
+      run: () => undefined,
+    })
+  }
+
+  /** One entry per member. A healthy cluster takes milliseconds, and broken links up to 25 s. */
+  readonly gather = sharedRun(() => this.#throttle.run(() => this.#gather()))
+
+  async #gather(): Promise<readonly BrokerHealth[]> {
+    const { metadata, router, self } = this.#engine
+    const ids = metadata.brokers().map(({ id }) => id)
+    // The reports come first, because a probe can block a lane.
+    const direct = await Promise.all(ids.map((id) => this.#ask(id, id)))
+    const relay = ids.find((id, at) => id !== self.broker && direct[at] !== undefined)
+    const context = { group: CONTROLLER_GROUP, timeoutMs: PATIENCE_MS + 2 * LARGE_TIMEOUT_MS }
+    return Promise.all(
+      ids.map(async (id, at): Promise<BrokerHealth> => {
+        const report = direct[at]
+        if (report === undefined) {
+          const relayed = relay === undefined ? undefined : await this.#ask(relay, id, 2 * PATIENCE_MS)
+          return { id, report: relayed, failedProbes: undefined }
+        }
+        const probing = router.calls.at(id, this.#probesCall, undefined, context)
+        return { id, report, failedProbes: await probing.catch(() => undefined) }
+      }),
+    )
+  }
+
+  #own(): HealthReport {
+    const { metadata, heartbeats, router, conditions, secrets, describeTls, self } = this.#engine
+    return {
+      whyNotReady: this.#whyNotReady(),
+      controller: router.reachesLeader(CONTROLLER_GROUP) ? router.leaderOf(CONTROLLER_GROUP) : undefined,
+      unheard: metadata
+        .brokers()
+        .flatMap(({ id }) => (id === self.broker || heartbeats.isHeard(id) ? [] : id)),
+      // `unheard` says the same in fewer bytes, and a short reply also passes a link that drops large packets.
+      conditions: conditions.current().filter(({ peer }) => peer === undefined),
+      fingerprints: [...new Set(secrets.all().map(fingerprintOf))],
+      ...(describeTls?.() ?? { encryption: 'loopback', certificates: [] }),
+    }
+  }
+
+  /** Undefined if `asked` does not respond, is starting, or is too old to know the call. */
+  async #ask(asked: BrokerId, about: BrokerId, withinMs = PATIENCE_MS): Promise<HealthReport | undefined> {
+    const { calls } = this.#engine.router
+    return this.#persist(asked, withinMs, (timeoutMs) =>
+      calls.at(asked, this.#reportCall, about, { group: CONTROLLER_GROUP, timeoutMs }),
+    ).catch(() => undefined)
+  }
+
+  /** Repeats a request while the peer is alive and sends no response. Errors: the last one. */
+  async #persist<Reply>(
+    peer: BrokerId,
+    withinMs: number,
+    send: (timeoutMs: number) => Promise<Reply>,
+  ): Promise<Reply> {
+    const { clock, heartbeats, self } = this.#engine
+    const endMs = clock.nowMs() + withinMs
+    for (let failure: unknown = new Error(`Broker ${peer} is down.`); ; await sleep(clock, RETRY_MS)) {
+      const leftMs = Math.floor(endMs - clock.nowMs())
+      if (leftMs <= 0 || (peer !== self.broker && !heartbeats.isAlive(peer))) throw failure
+      try {
+        return await send(leftMs)
+      } catch (error) {
+        if (error instanceof SynodError) throw error
+        failure = error
+      }
+    }
+  }
+
+  #probeAll(): Promise<FailedProbe[]> {
+    const { metadata, heartbeats, clock, self } = this.#engine
+    const atMs = clock.nowMs()
+    if (this.#probes !== undefined && atMs - this.#probes.atMs < PROBES_CACHED_MS) return this.#probes.result
+    const linked = metadata
+      .brokers()
+      .map(({ id }) => id)
+      .filter((id) => heartbeats.view?.peers.get(id)?.links.has(self.broker) === true)
+    const inTurn = [...linked.filter((id) => id > self.broker), ...linked.filter((id) => id < self.broker)]
+    const probes = inTurn.slice(0, PROBED_PEERS_MAX).map((peer) => this.#probe(peer))
+    const result = Promise.all(probes).then((found) => found.flat())
+    const cached = (this.#probes = { result, atMs })
+    // Only a failure is kept, so that a link that has just broken is never called fine.
+    void result.then((failed) => {
+      if (failed.length === 0 && this.#probes === cached) this.#probes = undefined
+    })
+    return result
+  }
+
+  /** Tests the direction from this broker to the peer. It uses the transport itself, so that no detour can hide a fault. */
+  async #probe(peer: BrokerId): Promise<FailedProbe[]> {
+    const { transport, heartbeats } = this.#engine
+    const { name: kind, request } = this.#echoCall
+    const echo = (bytes: number, timeoutMs: number) => {
+      const body = encodeBody(request, 'x'.repeat(bytes))
+      return transport.request(peer, { kind, group: CONTROLLER_GROUP, body }, { timeoutMs })
+    }
+    let outcome: FailedProbe['outcome'] = 'no-response'
+    try {
+      await this.#persist(peer, PATIENCE_MS, (timeoutMs) => echo(0, timeoutMs))
+      outcome = 'drops-large'
+      await echo(LARGE_BYTES, LARGE_TIMEOUT_MS)
+      return []
+    } catch (error) {
+      // An error from the peer has crossed the link, and a peer that has just died says nothing about it.
+      return error instanceof SynodError || !heartbeats.isAlive(peer) ? [] : [{ peer, outcome }]
+    }
+  }
+}

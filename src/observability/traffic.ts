@@ -1,0 +1,77 @@
+import type { Metrics, Sample } from './metrics.ts'
+
+/** Clients can create any number of topics, and each series costs memory in Prometheus. */
+export const COUNTED_TOPICS_MAX = 1_000
+/** No topic can have this name. */
+const OTHER_TOPICS = '(other)'
+
+interface TopicCounts {
+  storedRecords: number
+  storedBytes: number
+  readRecords: number
+  readBytes: number
+}
+
+/** Counts what passes through a broker. It costs a lookup and an addition per request or batch, and nothing per record. */
+export class Traffic {
+  readonly #topics = new Map<string, TopicCounts>()
+  readonly #requests = new Map<string, Map<number, number>>()
+  readonly #errors = new Map<string, number>()
+
+  stored(topic: string, records: number, bytes: number): void {
+    const counts = this.#countsOf(topic)
+    counts.storedRecords += records
+    counts.storedBytes += bytes
+  }
+
+  read(topic: string, records: number, bytes: number): void {
+    const counts = this.#countsOf(topic)
+    counts.readRecords += records
+    counts.readBytes += bytes
+  }
+
+  /** `operation` is an id from the API, or empty if the request matched none. It must never be a caller's text. */
+  responded(operation: string, status: number): void {
+    let counts = this.#requests.get(operation)
+    if (counts === undefined) this.#requests.set(operation, (counts = new Map()))
+    counts.set(status, (counts.get(status) ?? 0) + 1)
+  }
+
+  failed(code: string): void {
+    this.#errors.set(code, (this.#errors.get(code) ?? 0) + 1)
+  }
+
+  /** All `errorCodes` are reported from the start, because Prometheus sees no increase in the first sample of a series. */
+  describe(
+    { labelled }: Metrics,
+    { errorCodes, hasTopic }: { readonly errorCodes: readonly string[]; hasTopic(name: string): boolean },
+  ): void {
+    const perTopic = (name: string, help: string, field: keyof TopicCounts) =>
+      labelled(name, help, ['topic'], async () => {
+        for (const topic of this.#topics.keys())
+          if (topic !== OTHER_TOPICS && !hasTopic(topic)) this.#topics.delete(topic)
+        return Array.from(this.#topics, ([topic, counts]): Sample => [[topic], counts[field]])
+      })
+    perTopic('records_stored_total', 'Records that were stored through this broker.', 'storedRecords')
+    perTopic('stored_bytes_total', 'The size of these records in one replica.', 'storedBytes')
+    perTopic('records_read_total', 'Records that this broker read for clients.', 'readRecords')
+    perTopic('read_bytes_total', 'The stored size of these records.', 'readBytes')
+    labelled('requests_total', 'HTTP requests that have ended.', ['operation', 'status'], async () =>
+      [...this.#requests].flatMap(([operation, counts]) =>
+        Array.from(counts, ([status, count]): Sample => [[operation || 'none', String(status)], count]),
+      ),
+    )
+    labelled('errors_total', 'Errors in responses, streams and WebSocket frames.', ['code'], async () =>
+      errorCodes.map((code) => [[code], this.#errors.get(code) ?? 0]),
+    )
+  }
+
+  #countsOf(topic: string): TopicCounts {
+    const known = this.#topics.get(topic)
+    if (known !== undefined) return known
+    if (this.#topics.size >= COUNTED_TOPICS_MAX && topic !== OTHER_TOPICS) return this.#countsOf(OTHER_TOPICS)
+    const counts = { storedRecords: 0, storedBytes: 0, readRecords: 0, readBytes: 0 }
+    this.#topics.set(topic, counts)
+    return counts
+  }
+}
