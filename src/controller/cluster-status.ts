@@ -125,7 +125,8 @@ export class ClusterStatus {
   #stateOf(broker: BrokerId): BrokerStatus['state'] {
     if (broker === this.#sources.self) return 'alive'
     const peer = this.#sources.heartbeats.view?.peers.get(broker)
-    if (peer === undefined || !peer.alive) return 'dead'
+    // Without its store, nothing shows that the broker can vote.
+    if (peer?.store === undefined || !peer.alive) return 'dead'
     return peer.draining ? 'draining' : 'alive'
   }
 

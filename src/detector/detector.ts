@@ -161,6 +161,8 @@ export class Detector {
 
   #hear(state: PeerState, nowMs: number): void {
     this.#nowMs = nowMs
+    // A peer that returns may be a new process on another store, and only its next heartbeat tells.
+    if (!this.#isAlive(state)) state.report = { ...state.report, store: undefined }
     state.heardAtMs = nowMs
     state.isRefused = false
   }

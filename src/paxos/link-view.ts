@@ -21,7 +21,7 @@ export interface PeerView {
   readonly full: boolean
   /** The brokers that this peer has two-way links with, including itself. */
   readonly links: ReadonlySet<BrokerId>
-  /** Undefined until the peer's first heartbeat. */
+  /** Undefined until the peer's first heartbeat, also after it was dead. */
   readonly store?: PeerStore | undefined
 }
 

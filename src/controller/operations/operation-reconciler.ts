@@ -139,10 +139,12 @@ export class OperationReconciler {
   }
 
   #advanceMoves(): Promise<void> {
-    const { metadata, submit, order } = this.#host
+    const { metadata, submit, order, isAlive } = this.#host
     return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
       const { group, configuration, change, learners } = placement
       invariant(change !== undefined, 'A moving partition has a change.')
+      // The leader counts progress by broker, so it may stem from a store that the broker has lost since.
+      if (!change.target.every((broker) => placement.replicas.includes(broker) || isAlive(broker))) return
       if (change.phase === 'switching')
         await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
       else if (learners.every((broker) => isCaughtUp(state, broker)))

@@ -34,14 +34,14 @@ export class StoreReplacer {
   }
 
   async advance(operation: ReplaceOperation): Promise<void> {
-    const { metadata, voters, submit, order, wallMs, say } = this.#host
+    const { metadata, voters, submit, order, isAlive, wallMs, say } = this.#host
     const { broker, store } = operation.subject
     const member = metadata.broker(broker)
     if (member === undefined) return
     const left = [...onOtherStores(metadata.topics(), member, store)]
     const settled = left.filter(({ change }) => change === undefined)
     await this.#poller.poll(settled, async (placement, state, routed) => {
-      if (!isCaughtUp(state, broker)) return
+      if (!isAlive(broker) || !isCaughtUp(state, broker)) return
       const recorded = votersOnRecord(placement, placement.replicas, metadata)
       const next = recorded.map((voter) => (voter.broker === broker ? { broker, store } : voter))
       await order(routed, next, placement.configuration)
@@ -52,13 +52,13 @@ export class StoreReplacer {
     say({ broker, store }, 'Replaced the lost store of a broker. It votes in all its groups again.')
   }
 
-  /** The voters of the metadata group with their current stores; undefined if no store has changed. */
+  /** The voters of the metadata group with the stores that they are seen to run on; undefined if none has changed. */
   ownVoters(): readonly ReplicaId[] | undefined {
-    const { metadata, voters } = this.#host
+    const { metadata, voters, isAlive } = this.#host
     const present = voters()
     const next = present.map(({ broker, store }) => ({
       broker,
-      store: metadata.presentStore(broker) ?? store,
+      store: isAlive(broker) ? (metadata.presentStore(broker) ?? store) : store,
     }))
     return next.every(({ store }, place) => store === present[place]?.store) ? undefined : next
   }

@@ -93,11 +93,11 @@ export class Heartbeats {
     return this.#diskSlowAtMs
   }
 
-  /** The peer is alive, is not fenced, and runs on its registered store, as far as that is known. */
+  /** The peer is alive, is not fenced, and has named this store. A peer that has named none may run on any store. */
   isVoting(broker: BrokerId, registered: StoreId | undefined): boolean {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
-    if (store === undefined) return true
+    if (store === undefined) return false
     return !store.isFenced && (registered === undefined || registered === store.storeId)
   }
 
