@@ -1200,6 +1200,8 @@ components:
             - repair-broker
             - replace-store
             - unsafe-recover
+            - restore-replicas
+            - rebalance
           description: The kind of change.
         state:
           type: string
@@ -1228,11 +1230,11 @@ components:
           description: The target replicas, preferred leader first.
         broker:
           type: string
-          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
+          description: The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
           example: "1"
         store:
           type: string
-          description: The store that replaces the lost store, or that continues alone.
+          description: The store that replaces the lost store, or that ran a recovery.
         stepsDone:
           type: integer
           minimum: 0
@@ -1243,7 +1245,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "The total number of steps: the replicas of a broker, or the phases of a move."
+          description: "The total number of steps: partitions, or the phases of a move."
           format: int64
         startedAt:
           type: string

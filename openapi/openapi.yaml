@@ -1888,6 +1888,8 @@ components:
             - repair-broker
             - replace-store
             - unsafe-recover
+            - restore-replicas
+            - rebalance
           description: The kind of change.
         state:
           type: string
@@ -1916,11 +1918,11 @@ components:
           description: The target replicas, preferred leader first.
         broker:
           type: string
-          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
+          description: The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
           example: "1"
         store:
           type: string
-          description: The store that replaces the lost store, or that continues alone.
+          description: The store that replaces the lost store, or that ran a recovery.
         stepsDone:
           type: integer
           minimum: 0
@@ -1931,7 +1933,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: "The total number of steps: the replicas of a broker, or the phases of a move."
+          description: "The total number of steps: partitions, or the phases of a move."
           format: int64
         startedAt:
           type: string
@@ -4722,6 +4724,176 @@ components:
           description: Newest first.
       required:
         - items
+    RebalancePlan:
+      type: object
+      properties:
+        moves:
+          type: array
+          items:
+            type: object
+            properties:
+              topic:
+                type: string
+                description: The topic, which may be internal.
+                example: orders
+              partition:
+                type: integer
+                minimum: 0
+                maximum: 99999
+                description: The partition number, starting at 0.
+                format: int64
+              from:
+                type: array
+                items:
+                  type: string
+                  description: A broker.
+                  example: "1"
+                description: The replicas now, preferred leader first.
+              to:
+                type: array
+                items:
+                  type: string
+                  description: A broker.
+                  example: "1"
+                description: The replicas afterwards, preferred leader first.
+            required:
+              - topic
+              - partition
+              - from
+              - to
+      required:
+        - moves
+    Recovery:
+      type: object
+      properties:
+        lost:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The brokers that do not respond, or have lost their store.
+        metadata:
+          type: object
+          properties:
+            voters:
+              type: array
+              items:
+                type: string
+                description: A broker.
+                example: "1"
+              description: The voters, of which no majority is left.
+            broker:
+              type: string
+              description: The broker that continues.
+              example: "1"
+            copy:
+              type: string
+              enum:
+                - kept
+                - none
+                - damaged
+              description: "`none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered."
+            nextOffset:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: Records below this offset are kept. Later ones may be lost.
+              format: int64
+            undecidedCount:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: Log entries that are kept although they may never have been acknowledged.
+              format: int64
+          required:
+            - voters
+            - broker
+            - copy
+            - undecidedCount
+          description: Omitted if the metadata has a majority.
+        partitions:
+          type: array
+          items:
+            type: object
+            properties:
+              topic:
+                type: string
+                description: The topic, which may be internal.
+                example: orders
+              partition:
+                type: integer
+                minimum: 0
+                maximum: 99999
+                description: The partition number, starting at 0.
+                format: int64
+              voters:
+                type: array
+                items:
+                  type: string
+                  description: A broker.
+                  example: "1"
+                description: The voters, of which no majority is left.
+              broker:
+                type: string
+                description: The broker that continues.
+                example: "1"
+              copy:
+                type: string
+                enum:
+                  - kept
+                  - none
+                  - damaged
+                description: "`none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered."
+              nextOffset:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: Records below this offset are kept. Later ones may be lost.
+                format: int64
+              undecidedCount:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: Log entries that are kept although they may never have been acknowledged.
+                format: int64
+            required:
+              - topic
+              - partition
+              - voters
+              - broker
+              - copy
+              - undecidedCount
+          description: The partitions without a majority.
+        healthyCount:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of partitions that have a majority. They lose nothing.
+          format: int64
+        operation:
+          type: string
+          description: The operation that records the recovery. Omitted in a dry run.
+      required:
+        - lost
+        - partitions
+        - healthyCount
+    RecoveryRequest:
+      type: object
+      properties:
+        dryRun:
+          type: boolean
+          description: Only shows what a recovery would do.
+        lost:
+          type: array
+          items:
+            type: string
+            pattern: ^\d{1,5}$
+          maxItems: 1000
+          description: The ids of exactly the brokers that are lost. Only a dry run may omit them.
+      required:
+        - dryRun
+      additionalProperties: false
     Caller:
       type: object
       properties:
@@ -11180,7 +11352,7 @@ paths:
       tags:
         - operations
       summary: Remove a broker from the cluster
-      description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`."
+      description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`."
       parameters:
         - schema:
             type: string
@@ -12696,6 +12868,263 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "503":
           description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/rebalance:
+    get:
+      operationId: planRebalance
+      tags:
+        - operations
+      summary: Show what a rebalance would move
+      description: A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+      responses:
+        "200":
+          description: The moves.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RebalancePlan"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    post:
+      operationId: rebalance
+      tags:
+        - operations
+      summary: Spread replicas and leaders evenly
+      description: Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+      responses:
+        "202":
+          description: The operation has started. `Location` shows its progress.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Location:
+              schema:
+                type: string
+                description: The URL of the operation.
+                example: /v1/operations/op7
+              required: true
+              description: The URL of the operation.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Operation"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`reassignment-in-progress`, `upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/recovery:
+    post:
+      operationId: recoverCluster
+      tags:
+        - operations
+      summary: Recover from a permanently lost majority
+      description: Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              dryRun: true
+            schema:
+              $ref: "#/components/schemas/RecoveryRequest"
+      responses:
+        "200":
+          description: What was recovered, or would be.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Recovery"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`would-lose-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`replica-damaged`, `no-leader`, `no-quorum`"
           content:
             application/problem+json:
               schema:

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { uptime } from 'node:os'
+import { join } from 'node:path'
 import { EventEmitter } from 'node:events'
 import { IncompatibleVersionError } from './types/feature-level.ts'
 import { httpUrl } from './types/http-url.ts'
@@ -20,16 +21,18 @@ import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from './gateway/options.t
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
 import { countStages, type Stages } from './observability/stages.ts'
-import { SYSTEM_CLOCK } from './time/clock.ts'
+import { SynodError } from './errors.ts'
+import { sleep, SYSTEM_CLOCK } from './time/clock.ts'
 import type { DamageReport } from './storage/log-store.ts'
 import { monitorPools } from './broker/monitors/pool-monitor.ts'
 import type { Ticker } from './time/ticker.ts'
 import { openBrokerStore } from './broker/open-store.ts'
+import { readText } from './storage/folder.ts'
+import { parseIdentity } from './storage/identity.ts'
 import { DamagedStoreError, DataFolderError } from './storage/storage-errors.ts'
 import type { LevelLogStore } from './storage/leveldb/level-log-store.ts'
+import type { Recovery, RecoveryRequest } from './types/operation.ts'
 import { VERSION } from './version.ts'
-
-export { recoverUnsafely, type UnsafeRecovery } from './broker/recovery/unsafe-recovery.ts'
 
 /** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
@@ -61,6 +64,25 @@ export async function startBroker(config: BrokerConfig, dev?: DevSupervisor): Pr
   }
   broker.join()
   return broker
+}
+
+/**
+ * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a
+ * controller may be unable to check. Errors: those of `startBroker` and of `UnsafeRecovery.run`.
+ */
+export async function recoverUnsafely(config: BrokerConfig, request: RecoveryRequest): Promise<Recovery> {
+  // Opening a folder without a store would format it.
+  const identity = parseIdentity((await readText(join(config.dataFolder, 'store.json'))) ?? '')
+  if (identity === undefined || identity.clusterId === '')
+    throw new SynodError('not-found', `There is no store of a cluster in ${config.dataFolder}.`)
+  const broker = await Broker.open({ ...config, logLevel: 'error' }, undefined)
+  try {
+    await broker.listen()
+    broker.join()
+    return await broker.recover(request)
+  } finally {
+    await broker.stop()
+  }
 }
 
 /** These exist before the broker, because opening the store is asynchronous. */
@@ -227,6 +249,17 @@ class Broker implements RunningBroker {
   /** Joins the cluster in the background. */
   join(): void {
     this.#join().catch((error: unknown) => this.#composition.fail(error))
+  }
+
+  async recover(request: RecoveryRequest): Promise<Recovery> {
+    const composition = this.#composition
+    while (composition.control === undefined && !composition.isStopped) await sleep(SYSTEM_CLOCK, 20)
+    const stopped = this.done.then(() => {
+      throw new SynodError('not-found', 'The cluster has removed this broker.')
+    })
+    return composition.isStopped
+      ? stopped
+      : Promise.race([composition.ports.operations.recover(request), stopped])
   }
 
   stop(): Promise<void> {

@@ -7,6 +7,8 @@ export function operationText({ kind, broker, topic, partition }: Schemas['Opera
     'remove-broker': `Removing broker ${broker}`,
     'repair-broker': `Rebuilding the replicas of broker ${broker}`,
     'replace-store': `Replacing the store of broker ${broker}`,
-    'unsafe-recover': `Recovering from broker ${broker} alone`,
+    'unsafe-recover': 'Recovering from a lost majority',
+    'restore-replicas': 'Restoring missing replicas',
+    rebalance: 'Rebalancing the brokers',
   }[kind]
 }

@@ -14,6 +14,7 @@ import type { DamageMonitor } from './monitors/damage-monitor.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import { buildEngine, type Engine, type Environment } from './engine.ts'
 import { handOverAll } from './membership/hand-over.ts'
+import { isGivenUp, peerAddresses } from './recovery/roll-call.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
 import { gatewayPorts, startupPhase } from './gateway-ports.ts'
@@ -110,6 +111,7 @@ export class Composition {
 
   /** Opens the listener for other brokers. */
   async listen(): Promise<void> {
+    await this.engine.voteEligibility.recallGivenUp()
     await this.engine.transport.start(this.#handlers())
   }
 
@@ -145,6 +147,12 @@ export class Composition {
     await hosting.load(partitions, topicOf, () => this.#isStopped)
     if (this.#isStopped) return
     await voteEligibility.begin()
+    const { askHello } = this.#options.bootstrapCalls
+    // Lost brokers that return together would be a majority of their old groups, so they must ask before they vote.
+    if (recovered.some(({ group }) => group === start.group)) {
+      const peers = peerAddresses((held ??= heldMetadata(start)), engine.config)
+      if (await isGivenUp(engine.self.store, peers, askHello)) return voteEligibility.onGivenUp()
+    }
     const { seeds } = this.#monitors
     // A sole voter needs no other broker to accept writes, so it checks its seeds first.
     if (start.recovered.state.configuration.voters.length === 1) await seeds.check()
@@ -155,6 +163,7 @@ export class Composition {
       hosting,
       monitors: this.#monitors,
       addresses,
+      askHello,
       onRemoved,
     })
     this.#control = control
@@ -277,9 +286,13 @@ export class Composition {
   #handlers(): TransportHandlers {
     const { registry, heartbeats, consistencyChecks } = this.engine
     return {
-      onMessage: (from, group, message) => registry.receive(from, group, message),
+      onMessage: (from, group, message) => {
+        if (!heartbeats.mayBeGivenUp(from)) registry.receive(from, group, message)
+      },
       onHeartbeat: (from, heartbeat) => heartbeats.received(from, heartbeat),
-      onDigest: (from, digest) => consistencyChecks.received(from, digest),
+      onDigest: (from, digest) => {
+        if (!heartbeats.mayBeGivenUp(from)) consistencyChecks.received(from, digest)
+      },
       onRefused: (peer) => heartbeats.refused(peer),
       onDuplicateBrokerId: (detail) => this.#refusedAsDuplicate(detail),
       onAddress: (peer, address) => {
@@ -295,6 +308,7 @@ export class Composition {
       onHello: () => ({
         ...this.membership.hello(),
         hasController: this.ports.cluster.controller() !== undefined,
+        ...(heartbeats.givenUp.size > 0 && { givenUp: [...heartbeats.givenUp] }),
       }),
       onBootstrap: (_from, bootstrap) => this.membership.accept(bootstrap),
     }

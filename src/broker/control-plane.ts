@@ -12,6 +12,7 @@ import { controllerDuties } from './controller-duties.ts'
 import type { Engine } from './engine.ts'
 import type { PeerAddresses } from './membership/peer-addresses.ts'
 import type { Monitors } from './monitors/monitors.ts'
+import type { AskHello } from './recovery/roll-call.ts'
 import { buildServices, type Services } from './services.ts'
 
 interface ControlPlaneOptions {
@@ -21,6 +22,7 @@ interface ControlPlaneOptions {
   /** The cluster removed this broker, which must now stop. */
   onRemoved(): void
   readonly addresses: PeerAddresses
+  readonly askHello: AskHello
 }
 
 /** A removed broker still receives the metadata for this long, so that it learns of its removal. */
@@ -39,7 +41,7 @@ export class ControlPlane {
 
   constructor(stored: StoredGroup, options: ControlPlaneOptions) {
     this.#options = options
-    const { engine, monitors } = options
+    const { engine } = options
     const { self, host, registry, metadata, config } = engine
     const onLeaderChange = () => {
       registry.leaderChanges.wake(this.group.replica.group)
@@ -52,7 +54,7 @@ export class ControlPlane {
       (event) => this.#onEvent(event),
       config.overrides?.checkpointEntries,
     )
-    this.services = buildServices(engine, this.group, monitors)
+    this.services = buildServices(engine, this.group, options)
     this.#duties = controllerDuties(engine, this.group, this.services)
   }
 

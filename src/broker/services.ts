@@ -10,6 +10,7 @@ import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
 import { Operations } from '../controller/operations/operations.ts'
 import { StopChecks } from '../controller/stop-checks.ts'
 import { TopicDirectory } from '../controller/topics.ts'
+import type { Hosting } from '../partition/hosting/hosting.ts'
 import { OwnWritesLog } from '../partition/log/own-writes.ts'
 import { PartitionLog } from '../partition/log/partition-log.ts'
 import { GroupAdmin } from '../partition/routing/group-admin.ts'
@@ -21,22 +22,28 @@ import { isLoopback, isLoopbackUrl } from '../types/loopback.ts'
 import { isInternalTopic } from '../types/topic.ts'
 import type { Engine } from './engine.ts'
 import type { Monitors } from './monitors/monitors.ts'
+import type { AskHello } from './recovery/roll-call.ts'
+import { UnsafeRecovery } from './recovery/unsafe-recovery.ts'
+
+interface OtherParts {
+  readonly monitors: Monitors
+  readonly hosting: Hosting
+  readonly askHello: AskHello
+}
 
 export type Services = Readonly<ReturnType<typeof buildServices>>
 
 /** The services of a broker that belongs to a cluster. Each one adds its own calls to `router.calls`. */
-export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Monitors) {
+export function buildServices(
+  engine: Engine,
+  group: MetadataGroup,
+  { monitors, hosting, askHello }: OtherParts,
+) {
+  const { disk, fullDisk } = monitors
   const { self, config, metadata, heartbeats, store, router } = engine
   const wallMs = () => engine.time.nowMs()
   const idleMs = config.overrides?.groupIdleMs
-  const health = {
-    /** A broker counts only if it runs on its registered store. */
-    isAlive(broker: BrokerId) {
-      const member = metadata.broker(broker)
-      return broker === self.broker || heartbeats.isVoting(broker, member && storeId(member.store))
-    },
-    isFull: (broker: BrokerId) => heartbeats.isFull(broker),
-  }
+  const health = brokerHealth(engine)
   const controller = new Controller({
     ...health,
     group,
@@ -55,6 +62,7 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     leaderships,
     fencedReason: () => engine.voteEligibility.reason,
   })
+  const groups = groupService({ ...engine, wallMs, log, directory, controller: calls, idleMs })
   return {
     log,
     clientLog: new OwnWritesLog(log),
@@ -75,7 +83,8 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
       hasLostWrites: () => engine.voteEligibility.hasLostWrites,
       isInsecure: config.insecure,
     }),
-    groups: groupService({ ...engine, wallMs, log, directory, controller: calls, idleMs }),
+    groups,
+    recovery: new UnsafeRecovery({ engine, hosting, askHello, controller: calls, groups }),
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
@@ -92,5 +101,20 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     status,
     events: new ClusterEvents({ ...engine, self: self.broker, group, status, wallMs }),
     stopChecks: new StopChecks({ ...engine, brokers: () => status.members() }),
+  }
+}
+
+function brokerHealth({ self, metadata, heartbeats }: Engine) {
+  return {
+    /** A broker counts only if it runs on its registered store. */
+    isAlive(broker: BrokerId) {
+      const member = metadata.broker(broker)
+      return broker === self.broker || heartbeats.isVoting(broker, member && storeId(member.store))
+    },
+    isFull: (broker: BrokerId) => heartbeats.isFull(broker),
+    isStoreLost(broker: BrokerId) {
+      const { store, pendingStore } = metadata.broker(broker)!
+      return pendingStore !== undefined || heartbeats.givenUp.has(storeId(store))
+    },
   }
 }

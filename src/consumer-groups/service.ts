@@ -17,6 +17,7 @@ import type { CoordinatorHost } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
 import { groupLister } from './group-list.ts'
+import type { RecoverCommand } from './machine/commands.ts'
 import { Members } from './members/members.ts'
 import { ShardRouter } from './shard-router.ts'
 
@@ -34,6 +35,8 @@ export interface GroupService extends ConsumerGroups {
   readonly coordinators: Coordinators
   /** A topic was deleted, or has new partitions. */
   topicsChanged(): void
+  /** Moves all groups back to these ends, before an unsafe recovery lets new records reuse the offsets above them. */
+  rewind(topics: RecoverCommand['topics']): Promise<void>
   /** Ends all waits and background work. */
   stop(): void
 }
@@ -50,6 +53,19 @@ export function groupService(parts: Parts): GroupService {
   const admin = new Administration(shards, host, createShards)
   const deliveries = new Deliveries(shards, host)
   const members = new Members(shards, host)
+  const rewind = shards.define(
+    'rewind',
+    'idempotent',
+    async ({ leadership, topicSync }, all: RecoverCommand['topics']) => {
+      // If the metadata has lost a topic, a new topic will get its id.
+      topicSync.wake()
+      // A new leader may not have applied the creation of a group yet.
+      await leadership.flush()
+      const known = new Set(leadership.machine.topicIds())
+      const consumed = all.filter(({ topicId }) => known.has(topicId))
+      if (consumed.length > 0) await leadership.submit({ kind: 'recover', topics: consumed })
+    },
+  )
   // The metadata can report thousands of changes in one turn.
   const followTopics = new Ticker(clock, Infinity, () => {
     ends.forgetDeleted()
@@ -70,6 +86,9 @@ export function groupService(parts: Parts): GroupService {
     settle: (...call) => deliveries.settle(...call),
     join: (...call) => members.join(...call),
     removeMember: (...call) => members.remove(...call),
+    async rewind(recovered) {
+      await Promise.all((await shards.all()).map((shard) => shards.atShard(shard, rewind, recovered)))
+    },
     topicsChanged() {
       if (parts.metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
     },

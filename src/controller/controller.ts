@@ -1,9 +1,11 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
 import { describeDifferences } from '../types/settings.ts'
 import {
   PARTITIONS_PER_TOPIC_MAX,
   REPLICATION_FACTOR_DEFAULT,
+  replicationFactorOf,
   TOPIC_NAME_HINT,
   type Topic,
 } from '../types/topic.ts'
@@ -22,6 +24,8 @@ import { configProblem, isTopicName } from './metadata/topic-config.ts'
 const COMMAND_TIMEOUT_MS = 5_000
 
 export interface ControllerOptions extends BrokerHealth {
+  /** The member's registered store is known to be lost. */
+  isStoreLost(broker: BrokerId): boolean
   readonly group: MetadataGroup
   readonly clusterId: () => string
   readonly wallMs: () => number
@@ -67,7 +71,8 @@ export class Controller {
    * report that nothing happened.
    */
   #earlierResponse(request: ControllerRequest, slot: number): ControllerAnswer | undefined {
-    if (!('requestId' in request)) return undefined
+    // The commands of one recovery share their id.
+    if (!('requestId' in request) || request.kind === 'recoverUnsafely') return undefined
     const { metadata } = this.#options.group
     const former = metadata.formerRequest(request.requestId)
     if (former !== undefined) return { slot, created: former.created, topicId: former.topicId }
@@ -98,6 +103,7 @@ export class Controller {
       case 'finishUpgrade':
         return finishUpgrade(group.metadata, group.voters)
       case 'activateBroker':
+      case 'recoverUnsafely':
       case 'createKey':
       case 'alterKey':
       case 'revokeKey':
@@ -134,7 +140,9 @@ export class Controller {
       existing?.partitions.map(({ replicas }) => replicas) ??
       this.#place(request.partitions ?? 1, request.replicationFactor)
     const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
-    const problem = configProblem(config, partitions[0]!.length)
+    const factor =
+      existing === undefined ? partitions[0]!.length : replicationFactorOf(existing.partitions[0]!)
+    const problem = configProblem(config, factor)
     if (problem !== undefined) throw configError(problem)
     return {
       kind: 'createTopic',
@@ -162,7 +170,7 @@ export class Controller {
         { hint: 'Partitions can only be added. Create a new topic instead.' },
       )
     }
-    const replicationFactor = topic.partitions[0]!.replicas.length
+    const replicationFactor = replicationFactorOf(topic.partitions[0]!)
     const added =
       asked > before
         ? { after: before, replicas: this.#place(asked - before, replicationFactor, before) }
@@ -185,7 +193,7 @@ export class Controller {
 
   /** Prefers live brokers with free disk space. If they are too few, uses all live brokers, then all brokers. */
   #place(partitionCount: number, asked: number | null, already = 0): readonly (readonly BrokerId[])[] {
-    const { group, isAlive, isFull, random } = this.#options
+    const { group, isAlive, isFull, isStoreLost, random } = this.#options
     const total = already + partitionCount
     if (!isCount(total, PARTITIONS_PER_TOPIC_MAX)) {
       const detail = `A topic has 1 to ${PARTITIONS_PER_TOPIC_MAX} partitions, not ${total}.`
@@ -201,7 +209,15 @@ export class Controller {
     const alive = loads.filter(({ id }) => isAlive(id))
     const withRoom = alive.filter(({ id }) => !isFull(id))
     const brokers = [withRoom, alive].find(({ length }) => length >= replicationFactor) ?? loads
-    return place({ partitionCount, replicationFactor, brokers, seed: Math.floor(random() * 2 ** 32) })
+    const placed = place({ partitionCount, replicationFactor, brokers, seed: Math.floor(random() * 2 ** 32) })
+    // A new partition starts with the registered stores. If too many are lost, it would never have a majority.
+    const doomed = placed.find((set) => set.filter((id) => !isStoreLost(id)).length < majority(set.length))
+    if (doomed === undefined) return placed
+    const detail = `New partitions would have no majority, because broker ${doomed.filter(isStoreLost).join(', ')} lost its store.`
+    throw new SynodError('no-quorum', detail, {
+      hint: 'Retry when the store is replaced or the broker is removed: GET /v1/operations.',
+      retryAfterMs: 1_000,
+    })
   }
 }
 

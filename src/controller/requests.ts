@@ -14,6 +14,7 @@ export type AccessRequest = CommandOf<'createKey' | 'alterKey' | 'revokeKey' | '
 
 type Request =
   | AccessRequest
+  | CommandOf<'recoverUnsafely'>
   | {
       readonly kind: 'createTopic'
       readonly name: string

@@ -1,7 +1,7 @@
 import type { StoreId } from '../types/ids.ts'
 import type { SeenStore, StoreStart } from './heartbeat.ts'
 
-/** Beyond this, the store that was seen first is forgotten. */
+/** Beyond this, the store that was seen first is forgotten, unless it was given up. */
 export const STORES_MAX = 1_024
 /** Sightings per heartbeat. The next heartbeat continues with the following ones. */
 export const GOSSIP_MAX = 8
@@ -9,6 +9,8 @@ export const GOSSIP_MAX = 8
 export const SIGHTINGS_MAX = 4
 /** The LSN recorded for a fenced store. No start can ever recover that much. */
 export const FENCED = Number.MAX_SAFE_INTEGER
+/** The same for a store that an unsafe recovery has declared lost. Unlike a fenced store, it may hold a diverging log. */
+export const GIVEN_UP = FENCED - 1
 
 /**
  * The highest durable LSN seen for each start of each store. A sighting is compared with what *every* later start
@@ -21,9 +23,17 @@ export class SeenStores {
   #gossipIndex = 0
   #isChanged = false
   #isUrgent = false
+  #givenUp: ReadonlySet<StoreId> = new Set()
+
+  /** An immutable snapshot. */
+  get givenUp(): ReadonlySet<StoreId> {
+    return this.#givenUp
+  }
 
   note(seen: SeenStore): void {
     const { storeId, bootId, walSeq } = seen
+    if (this.#givenUp.has(storeId)) return
+    if (walSeq === GIVEN_UP) return this.giveUp(storeId)
     const before = this.#sightings.get(storeId) ?? []
     const same = before.find((sighting) => sighting.bootId === bootId)
     if (same !== undefined && same.walSeq >= walSeq) return
@@ -35,8 +45,16 @@ export class SeenStores {
 
   /** Marks a store permanently. Ordinary sightings would stop proving the loss once its journal grows again. */
   fence(storeId: StoreId): void {
-    if (this.#sightings.get(storeId)?.[0]?.walSeq === FENCED) return
+    if (this.#givenUp.has(storeId) || this.#sightings.get(storeId)?.[0]?.walSeq === FENCED) return
     this.#put(storeId, [{ storeId, bootId: '', walSeq: FENCED }])
+    this.#isUrgent = true
+  }
+
+  /** Marks a store as permanently lost. As a sighting, the mark is saved and gossiped like any other. */
+  giveUp(storeId: StoreId): void {
+    if (this.#givenUp.has(storeId)) return
+    this.#givenUp = new Set([...this.#givenUp, storeId])
+    this.#put(storeId, [{ storeId, bootId: '', walSeq: GIVEN_UP }])
     this.#isUrgent = true
   }
 
@@ -82,7 +100,7 @@ export class SeenStores {
     this.#list = undefined
     this.#isChanged = true
     if (this.#sightings.size <= STORES_MAX) return
-    const [oldest] = this.#sightings.keys()
+    const oldest = [...this.#sightings.keys()].find((store) => !this.#givenUp.has(store))
     if (oldest !== undefined) this.#sightings.delete(oldest)
   }
 

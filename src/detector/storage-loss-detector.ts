@@ -42,6 +42,24 @@ export class StorageLossDetector {
     this.#starts = starts
   }
 
+  /** The stores that an unsafe recovery has declared lost (docs/protocol.md#unsafe-recovery). */
+  get givenUp(): ReadonlySet<StoreId> {
+    return this.#seen.givenUp
+  }
+
+  /** Returns whether the local store's status changed. */
+  giveUp(stores: readonly StoreId[]): boolean {
+    for (const store of stores) this.#seen.giveUp(store)
+    return this.#followGivenUp()
+  }
+
+  #followGivenUp(): boolean {
+    const { givenUp } = this.#seen
+    if (givenUp.size === (this.#storeStatus.givenUp?.size ?? 0)) return false
+    this.#storeStatus = { ...this.#storeStatus, givenUp }
+    return true
+  }
+
   /** An immutable snapshot. */
   get storeStatus(): StoreStatus {
     return this.#storeStatus
@@ -88,11 +106,14 @@ export class StorageLossDetector {
   onHeartbeat(from: BrokerId, { bootId, store }: Heartbeat): boolean {
     const { storeId, durableLsn, isFenced, seen, starts } = store
     this.#peers.set(from, { storeId, bootId, starts, isFenced })
+    // It may remember more of this store than a restored backup holds, but the cluster has chosen that backup.
+    if (this.givenUp.has(storeId)) return false
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
     // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.
     if (isFenced) this.#seen.fence(storeId)
     else this.#seen.note({ storeId, bootId, walSeq: durableLsn })
-    return this.#onView(store)
+    const hasGivenUpMore = this.#followGivenUp()
+    return this.#onView(store) || hasGivenUpMore
   }
 
   /** The sightings to save, or undefined if nothing has changed since the last call. */

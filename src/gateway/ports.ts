@@ -9,7 +9,7 @@ import type { Feed } from '../types/events/feed.ts'
 import type { RecentPast } from '../types/events/recent-past.ts'
 import type { BrokerHealth } from '../types/events/health.ts'
 import type { BrokerId } from '../types/ids.ts'
-import type { Operation } from '../types/operation.ts'
+import type { Operation, PlannedMove, Recovery, RecoveryRequest } from '../types/operation.ts'
 import type { BrokerStatus, Health, MemberStatus, PaxosState, StopCheck } from '../types/status.ts'
 import type { Topic, TopicQuery, TopicSpec } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
@@ -125,6 +125,12 @@ export interface OperationsPort {
   drain(broker: BrokerId, by: Author): Promise<Operation>
   /** The same, and 'invalid-parameter' for a broker that is alive and needs no force. */
   remove(broker: BrokerId, isForced: boolean, by: Author): Promise<Operation>
+  /** A dry run of `rebalance`. 'not-enough-brokers'. */
+  planRebalance(): Promise<readonly PlannedMove[]>
+  /** The same, and 'reassignment-in-progress', 'upgrade-unfinished'. */
+  rebalance(by: Author): Promise<Operation>
+  /** Resolves only when it has ended. 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
+  recover(request: RecoveryRequest): Promise<Recovery>
   /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
   activate(broker: BrokerId, by: Author): Promise<void>
   /** 'not-found', 'operation-ended'. */

@@ -62,6 +62,13 @@ export type PaxosEvent =
       readonly after?: number | undefined
     }
   /**
+   * An unsafe recovery makes this replica the only voter of configuration `number`. `body` becomes the last DATA entry
+   * of the old configuration. A replica that has reached `number`, or whose log is not intact, ignores it.
+   */
+  | { readonly kind: 'takeOver'; readonly number: number; readonly body?: Uint8Array | undefined }
+  /** The first half of `takeOver`: the entries count as chosen, but the replica does not continue yet. */
+  | { readonly kind: 'chooseTail' }
+  /**
    * Names the learners, possibly including this replica; at most LEARNERS_MAX. They are not replicated state, so the
    * host sends this after each start and each change. `since` is the configuration that the list refers to.
    */

@@ -8,6 +8,8 @@ export interface StoreStatus {
   readonly isFenced: boolean
   /** The peer stores that have reported no loss since this process started. Only grows. */
   readonly answers: ReadonlySet<StoreId>
+  /** The stores that an unsafe recovery has declared lost. They will never answer. */
+  readonly givenUp?: ReadonlySet<StoreId>
 }
 
 /**
@@ -20,5 +22,11 @@ export function mayVote(self: BrokerId, configuration: Configuration, storeStatu
   const { voters } = configuration
   let answers = 0
   for (const { broker, store } of voters) if (broker !== self && storeStatus.answers.has(store)) answers++
-  return answers + 1 >= majority(voters.length)
+  // The survivors of a lost majority need only each other. Otherwise they could not learn of the recovery.
+  const remaining = voters.length - countGivenUp(configuration, storeStatus)
+  return answers + 1 >= Math.min(majority(voters.length), remaining)
+}
+
+function countGivenUp({ voters }: Configuration, { givenUp }: StoreStatus): number {
+  return givenUp === undefined ? 0 : voters.filter(({ store }) => givenUp.has(store)).length
 }

@@ -24,6 +24,7 @@ import { countInSync, describeProgress, voterBits, type VoterTest } from './log/
 import { onAccepted, onOwnDurable, onPropose } from './log/proposer.ts'
 import { hasPassedBarrier, onReadAck, onReadIndex, onReadProbe, readsTick } from './log/reads.ts'
 import { beginConfiguration, noteProgress, onLearners, onReconfigure } from './membership/reconfigure.ts'
+import { onChooseTail, onTakeOver, tailEnd } from './membership/take-over.ts'
 import { leaderTick, onPrepareRequest, resign } from './log/replication.ts'
 import {
   onDamaged,
@@ -127,6 +128,10 @@ export class Paxos {
         return onDamaged(core, event.entries, event.isStateLost)
       case 'reconfigure':
         return onReconfigure(core, event.token, event.voters, event.after)
+      case 'chooseTail':
+        return onChooseTail(core)
+      case 'takeOver':
+        return onTakeOver(core, event.number, event.body)
       case 'learners':
         return onLearners(core, event.replicas, event.since)
       case 'checkpointed':
@@ -298,6 +303,20 @@ export class Paxos {
   chainAt(slot: Slot): number | undefined {
     const { log } = this.#core
     return slot >= log.start && slot <= log.commit ? log.chainAt(slot) : undefined
+  }
+
+  /** The chain values from `commit` to `lastSlot`. Undefined if an entry above the commit index is damaged. */
+  get tailChains(): readonly number[] | undefined {
+    const { log } = this.#core
+    if (log.isAbstaining) return undefined
+    return Array.from({ length: log.lastSlot - log.commit + 1 }, (_, index) =>
+      log.chainAt(log.commit + index),
+    )
+  }
+
+  /** Whether no undecided entry is left that `chooseTail` would commit. */
+  get isTailChosen(): boolean {
+    return this.commit >= tailEnd(this.#core)
   }
 
   get lastSlot(): Slot {

@@ -50,6 +50,7 @@ const helloSchema = z.object({
   controllers: votersSchema.optional().catch(undefined),
   hasController: z.boolean().exactOptional(),
   founder: brokerSchema.exactOptional(),
+  givenUp: z.array(storeSchema).exactOptional(),
 })
 
 export interface ClusterBootstrapOptions {

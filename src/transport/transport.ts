@@ -91,6 +91,8 @@ export interface Hello {
   readonly hasController?: boolean
   /** The broker that this one expects to form the cluster. */
   readonly founder?: BrokerId
+  /** The stores that an unsafe recovery has declared lost, if there are any. */
+  readonly givenUp?: readonly string[]
 }
 
 /** The initial configuration. The seed with the lowest id sends it after all seeds have reported `empty`. */

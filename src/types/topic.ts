@@ -35,6 +35,13 @@ export interface PartitionPlacement {
   readonly learners: readonly BrokerId[]
   /** Set while replicas are being moved. */
   readonly change?: PlacementChange | undefined
+  /** Set once the partition had to give up replicas, so that it gets them back. See `replicationFactorOf`. */
+  readonly replicationFactor?: number
+}
+
+/** How many replicas a partition should have: as many as its topic was created with, or as an operator last moved it to. */
+export function replicationFactorOf({ replicationFactor, replicas }: PartitionPlacement): number {
+  return replicationFactor ?? replicas.length
 }
 
 /** A replica move. While `learning` it can be cancelled. Once `switching`, it can only be reverted. */

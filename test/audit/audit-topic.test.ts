@@ -143,7 +143,7 @@ test('records an unsafe recovery and the replacement of a store once each', asyn
   await continueAlone(cluster, 3)
   await drained(3)
   assert.deepEqual(await recoveries(3), ['replace-store /v1/brokers/3', 'unsafe-recover /v1/brokers/3'])
-  assert.match(String((await stored(3)).at(-1)!.changes?.['note']), /^test made broker 3/)
+  assert.match(String((await stored(3)).at(-1)!.changes?.['note']), /^test recovered the metadata and/)
 })
 
 test('a flood of refusals gives a bounded number of events, whose counts add up', () => {

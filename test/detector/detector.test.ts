@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../../src/detector/detector.ts'
-import { brokerId } from '../../src/types/ids.ts'
+import { brokerId, storeId } from '../../src/types/ids.ts'
 
 const ONE = brokerId(1)
 const TWO = brokerId(2)
@@ -182,4 +182,17 @@ test('a removed peer leaves the view, and its heartbeats are ignored', () => {
   assert.equal(beating.at(1).tick(beating.nowMs), true)
   beating.run(300)
   assert.deepEqual([...beating.at(1).view.peers.keys()], [THREE])
+})
+
+test('a peer that returns has no known store until its next heartbeat', () => {
+  const detector = newDetector(ONE, 'first')
+  const store = { storeId: storeId('2'.repeat(32)), isFenced: false }
+  detector.onHeartbeat(TWO, { ...newDetector(TWO, 'first').heartbeat(ONE, 0), store }, 0)
+  detector.tick(0)
+  assert.deepEqual(detector.view.peers.get(TWO)?.store, store)
+  detector.onRefused(TWO, 10)
+  detector.onHeard(TWO, 20)
+  detector.tick(20)
+  const peer = detector.view.peers.get(TWO)
+  assert.deepEqual([peer?.alive, peer?.store], [true, undefined])
 })

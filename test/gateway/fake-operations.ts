@@ -1,7 +1,13 @@
 import { SynodError } from '../../src/errors.ts'
 import type { OperationsPort } from '../../src/gateway/ports.ts'
 import type { BrokerId } from '../../src/types/ids.ts'
-import type { Operation, OperationSubject } from '../../src/types/operation.ts'
+import type {
+  Operation,
+  OperationSubject,
+  PlannedMove,
+  Recovery,
+  RecoveryRequest,
+} from '../../src/types/operation.ts'
 import type { Topic } from '../../src/types/topic.ts'
 
 /** Operations that run until a test or a cancel ends them. */
@@ -42,6 +48,27 @@ export class FakeOperations implements OperationsPort {
     return this.#start({ kind: 'remove-broker', broker, isForced })
   }
 
+  planRebalance(): Promise<readonly PlannedMove[]> {
+    const to = this.#brokers.toReversed()
+    return Promise.resolve([{ topic: 'orders', partition: 0, from: this.#brokers, to }])
+  }
+
+  rebalance(): Promise<Operation> {
+    return this.#start({ kind: 'rebalance' })
+  }
+
+  recover({ isDryRun, lost = [] }: RecoveryRequest): Promise<Recovery> {
+    const copy = {
+      voters: this.#brokers,
+      broker: this.#brokers[0]!,
+      copy: 'kept',
+      undecidedCount: 0,
+    } as const
+    const partitions = [{ ...copy, topic: 'orders', partition: 0, nextOffset: 7 }]
+    const operation = isDryRun ? undefined : 'op1'
+    return Promise.resolve({ lost, metadata: undefined, partitions, healthyCount: 2, operation })
+  }
+
   activate(broker: BrokerId): Promise<void> {
     this.#check(broker)
     this.activated.push(broker)
@@ -68,7 +95,7 @@ export class FakeOperations implements OperationsPort {
 
   async #start(subject: OperationSubject): Promise<Operation> {
     await Promise.resolve()
-    if (subject.kind !== 'move-replicas') this.#check(subject.broker)
+    if ('broker' in subject) this.#check(subject.broker)
     const operation: Operation = {
       id: `op${this.all.length + 1}`,
       subject,

@@ -9,6 +9,7 @@ import {
   testSeeds,
 } from '../support/simulation/seed-tests.ts'
 import { FAULTS } from './faults/faults.ts'
+import { LOST_MAJORITY } from './mutants/operation-mutants.ts'
 import { runBrokers } from './world.ts'
 
 testDeterminism(runBrokers)
@@ -54,5 +55,14 @@ test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_S
       if ([...report.injected].includes(dataLoss) && ++losses === 2) break
     }
     assert.equal(losses, 2, `Too few seeds injected '${dataLoss}'.`)
+  }
+})
+
+test('a cluster is whole again after a lost majority, however the lost brokers return', async () => {
+  for (const lostMajority of ['empty-before', 'empty-after', 'with-old-disks'] as const) {
+    const swarm = { ...LOST_MAJORITY, lostMajority, firstHeartbeatMs: 3_000 }
+    const { violation, injected: faults } = await runBrokers(1, { mutant: { ...NO_MUTANT, swarm } })
+    assert.equal(violation?.message, undefined, lostMajority)
+    assert.ok(faults.has('recovery'), lostMajority)
   }
 })

@@ -12,6 +12,9 @@ import {
 /** How a minority is kept unavailable while the majority must make progress. */
 export type Absence = 'none' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'
 
+/** How two lost brokers return: with empty disks, before or after the recovery, or with their old disks. */
+export type LostMajority = 'none' | 'empty-before' | 'empty-after' | 'with-old-disks'
+
 /** The parameters of a run, drawn from its seed. */
 export interface BrokersSwarm extends SharedSwarm {
   readonly brokerCount: number
@@ -32,6 +35,9 @@ export interface BrokersSwarm extends SharedSwarm {
   /** The number of brokers that join the running cluster. */
   readonly joinerCount: number
   readonly controllerCrashEveryMs: number
+  readonly lostMajority: LostMajority
+  /** A broker on a wiped disk sends other messages for this long before its first heartbeat arrives. */
+  readonly firstHeartbeatMs: number
 
   /** Entries between two checkpoints of the metadata. */
   readonly checkpointEntries: number
@@ -91,7 +97,23 @@ export function drawBrokersSwarm(random: Random): BrokersSwarm {
     dataLoss: drawDataLoss(random.fork('harm'), brokerCount),
     checkpointEntries: random.fork('checkpoints').pick([1, 3, Infinity]),
     ...drawTurns(random.fork('turns')),
+    ...drawReturns(random.fork('returns')),
   }
+}
+
+function drawReturns(random: Random) {
+  const ways = ['empty-before', 'empty-after', 'with-old-disks'] as const
+  return {
+    lostMajority: random.chance(0.15) ? random.pick(ways) : ('none' as const),
+    firstHeartbeatMs: random.pick([0, 500, 3_000]),
+  }
+}
+
+/** The loss of a majority loses no record only if no other fault or operator has reduced the copies. */
+export function losesMajority(swarm: BrokersSwarm): boolean {
+  const { lostMajority, brokerCount, operateEveryMs, dataLoss, offlineCorruptionsMax, bitFlipEveryMs } = swarm
+  const isIntact = dataLoss === 'none' && offlineCorruptionsMax === 0 && bitFlipEveryMs === Infinity
+  return lostMajority !== 'none' && brokerCount >= 3 && operateEveryMs === Infinity && isIntact
 }
 
 /** A small `unappliedBytesMax` makes a restart replay entries from disk, as it does after losing a large index. */
@@ -144,8 +166,8 @@ function drawOperations(random: Random) {
 }
 
 /** Whether the run can change the cluster's members or replace a store. */
-export function changesMembers({ operateEveryMs, dataLoss }: BrokersSwarm): boolean {
-  return operateEveryMs < Infinity || dataLoss !== 'none'
+export function changesMembers(swarm: BrokersSwarm): boolean {
+  return swarm.operateEveryMs < Infinity || swarm.dataLoss !== 'none' || losesMajority(swarm)
 }
 
 /** With fewer than three brokers, the cluster cannot survive the loss of a disk. */

@@ -16,11 +16,12 @@ import type { BrokersContext } from './context.ts'
 import { drawVictims, repairedCount, scrubUntilClean } from './faults/corruption.ts'
 import { loseData, wipeOnce } from './faults/data-loss.ts'
 import { FAULTS, STALL_MAX_MS } from './faults/faults.ts'
+import { loseMajority } from './faults/lost-majority.ts'
 import type { BrokersMutant } from './mutants/mutant.ts'
 import { Bounds } from './oracles/bounds.ts'
 import { compareReplicas, readEverything } from './oracles/final-state.ts'
 import { votersOf, whyNotConverged, whyNotIdle, whyNotPlaced } from './oracles/settled.ts'
-import { changesMembers, drawBrokersSwarm, type BrokersSwarm } from './swarm.ts'
+import { changesMembers, drawBrokersSwarm, losesMajority, type BrokersSwarm } from './swarm.ts'
 
 /** The time limit for bootstrapping, even on a lossy network. */
 const FOUNDED_MAX_MS = 120_000
@@ -49,7 +50,9 @@ export function runBrokers(
   { mutant = NO_MUTANT, isTraced = false }: RunOptions<BrokersMutant> = {},
   newWorkload?: NewWorkload,
 ) {
-  return new World(seed, mutant, isTraced).run(newWorkload)
+  // The oracles of a further workload do not expect a recovery.
+  const swarm = newWorkload === undefined ? mutant.swarm : { ...mutant.swarm, lostMajority: 'none' as const }
+  return new World(seed, { ...mutant, ...(swarm && { swarm }) }, isTraced).run(newWorkload)
 }
 
 class World implements BrokersContext {
@@ -82,7 +85,8 @@ class World implements BrokersContext {
     const ids = Array.from({ length: brokerCount + joinerCount }, (_, index) => brokerId(index + 1))
     this.founders = ids.slice(0, brokerCount)
     this.victims = drawVictims(this.swarm, this.founders, this.#random.fork('victims'))
-    this.replicasMin = this.victims.size > 0 || this.swarm.dataLoss !== 'none' ? 3 : 1
+    const losesData = this.victims.size > 0 || this.swarm.dataLoss !== 'none' || losesMajority(this.swarm)
+    this.replicasMin = losesData ? 3 : 1
     this.trace = new Trace(this.queue, isTraced)
     this.judge = new Judge(mutant.ignored)
     this.network = new Network(this.queue, this.#random.fork('network'), this.swarm)
@@ -141,6 +145,7 @@ class World implements BrokersContext {
     }
     await this.#runner.until(PROGRESS_MAX_MS, () => this.#whyBusy() ?? whyNotConverged(this))
     this.#healedAfterMs = queue.nowMs - startMs
+    if (losesMajority(swarm)) await this.#recover()
     await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
     await this.#runner.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
     await this.#runner.finish(readEverything(this, this.#clients))
@@ -151,6 +156,14 @@ class World implements BrokersContext {
     this.#clients.operator?.finish()
     for (const reason of this.#clients.trims.finish(this.#clients.histories)) this.#injected.add(reason)
     this.#clients.histories.finish(this.judge, (topic) => this.#clients.topicOracle.isKept(topic))
+  }
+
+  async #recover(): Promise<void> {
+    const random = this.#random.fork('lost majority')
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    if (await loseMajority(this, random, this.#runner)) this.#injected.add('recovery')
+    const probes = new Probes(this, this.#clients, random, 'recovered')
+    await this.#runner.until(PROGRESS_MAX_MS, () => probes.whyNotDone() ?? whyNotConverged(this))
   }
 
   #whyBusy(): string | undefined {

@@ -2,12 +2,13 @@ import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import type { StoreId } from '../../types/ids.ts'
 import type { SeenStore } from '../../detector/heartbeat.ts'
-import { FENCED } from '../../detector/seen-stores.ts'
+import { FENCED, GIVEN_UP } from '../../detector/seen-stores.ts'
 import { hasShrunk, withStart, type NotedStarts } from '../../detector/starts.ts'
 import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
 import type { Conditions } from '../../observability/conditions.ts'
 import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
 import type { LogStore } from '../../storage/log-store.ts'
+import { DamagedStoreError } from '../../storage/storage-errors.ts'
 
 /** How often observations of peers' stores are saved. They are not promises, so they may be saved late. */
 const SAVE_EVERY_MS = 10_000
@@ -18,7 +19,7 @@ export interface VoteEligibilityOptions {
   readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasLostWrites' | 'notes' | 'identity'>
   readonly bootId: string
   readonly lossDetector: StorageLossDetector
-  readonly heartbeats: Pick<Heartbeats, 'exclude'>
+  readonly heartbeats: Pick<Heartbeats, 'exclude' | 'giveUp'>
   readonly clock: Timers
   readonly conditions: Conditions
   fatal(error: unknown): void
@@ -50,6 +51,29 @@ export class VoteEligibility {
     return this.#reason !== undefined
   }
 
+  /** Call it before the first hello is answered: a store that was given up may start at the same time, and ask. */
+  async recallGivenUp(): Promise<void> {
+    const { store, heartbeats } = this.#options
+    const seen = seenStores(await store.notes.read('seen'))
+    heartbeats.giveUp(seen.flatMap(({ storeId, walSeq }) => (walSeq === GIVEN_UP ? [storeId] : [])))
+  }
+
+  /** Durably shuts out the stores that an unsafe recovery declares lost. */
+  giveUp(stores: readonly StoreId[]): Promise<void> {
+    this.#options.heartbeats.giveUp(stores)
+    return this.#save()
+  }
+
+  /** The cluster went on without this store. Its records may differ from the cluster's, so the broker must not serve them. */
+  async onGivenUp(): Promise<void> {
+    const { store, heartbeats, fatal } = this.#options
+    this.#reason = `The cluster was recovered without this broker's store (${store.identity.storeId}), which can never rejoin.`
+    heartbeats.exclude()
+    await this.fence(this.#reason)
+    const remedy = 'Start the broker again: it then sets the store aside, and joins with an empty one.'
+    fatal(new DamagedStoreError(`${this.#reason} ${remedy}`))
+  }
+
   /** Records this startup and loads earlier observations. Call it after recovery and before the first heartbeat. */
   async begin(): Promise<void> {
     const { store, lossDetector, heartbeats } = this.#options
@@ -74,7 +98,8 @@ export class VoteEligibility {
   /** A peer or the store itself has detected lost writes. */
   onLostWrites(): void {
     if (this.#reason !== undefined) return
-    const { store, conditions, fatal } = this.#options
+    const { store, lossDetector, conditions, fatal } = this.#options
+    if (lossDetector.lost === GIVEN_UP) return void this.onGivenUp().catch(fatal)
     const { storeId } = store.identity
     this.#reason = `${this.#proof(storeId)} It takes part in no vote, and its store has to be replaced.`
     conditions.set('fenced', this.#reason)

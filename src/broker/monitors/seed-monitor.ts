@@ -8,6 +8,7 @@ import type { Engine } from '../engine.ts'
 const INTERVAL_MS = 1_000
 
 export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats' | 'conditions'> {
+  readonly voteEligibility: Pick<Engine['voteEligibility'], 'onGivenUp'>
   readonly seeds: ReadonlyMap<BrokerId, PeerAddress>
   readonly clock: Pick<Clock, 'later'>
   readonly metadata: Metadata
@@ -64,6 +65,8 @@ export class SeedMonitor {
       return void this.#foreign.delete(id)
     const hello = await askHello(address).catch(() => undefined)
     if (hello === undefined) return
+    // The cluster sends no heartbeats to a broker that it has removed, so only this question brings the news.
+    if (hello.givenUp?.includes(store.identity.storeId)) return this.#parts.voteEligibility.onGivenUp()
     if (hello.clusterId === '' || hello.clusterId === store.identity.clusterId) this.#foreign.delete(id)
     else this.#foreign.add(id)
   }

@@ -1,214 +1,305 @@
-import { randomUUID } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { loadGroup } from '../../partition/hosting/stored-group.ts'
-import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../types/ids.ts'
-import type { Topic } from '../../types/topic.ts'
-import type { BrokerConfig } from '../../config.ts'
-import type { Metadata } from '../../controller/metadata/metadata.ts'
-import { SynodError } from '../../errors.ts'
-import { majority } from '../../types/majority.ts'
-import { parseIdentity } from '../../storage/identity.ts'
-import { LevelLogStore } from '../../storage/leveldb/level-log-store.ts'
-import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
-import type { Hello, PeerAddress } from '../../transport/transport.ts'
-import { heldMetadata } from './held-metadata.ts'
-import { reachableVoters } from '../membership/reachable-voters.ts'
-import { createLogger } from '../../observability/logger.ts'
-import { bootstrapCalls } from '../network.ts'
-import { BrokerSecrets } from '../secrets/broker-secrets.ts'
-import { shardRecoveries } from './shard-recovery.ts'
-import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
+import { SHARD_TOPIC_NAME } from '../../consumer-groups/coordinator/shard.ts'
+import type { GroupService } from '../../consumer-groups/service.ts'
+import type { ControllerCalls } from '../../controller/controller-calls.ts'
+import { RECOVERED_GROUPS_MAX } from '../../controller/metadata/commands.ts'
+import { isLeaderless, SynodError } from '../../errors.ts'
+import type { Hosting } from '../../partition/hosting/hosting.ts'
+import { sleep } from '../../time/clock.ts'
+import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
+import type { GroupPosition } from '../../types/group-status.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica } from '../../types/ids.ts'
+import type { Recovery, RecoveryRequest } from '../../types/operation.ts'
+import type { Engine } from '../engine.ts'
+import { planRecovery, type Copy, type RecoveryPlan, type Rescue } from './recovery-plan.ts'
+import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
+import { GROUPS_MAX, inParts, SurvivorCalls } from './survivor-calls.ts'
 
-/** The local state of a group that has lost its majority. */
-export interface LostGroup {
-  readonly group: GroupId
-  /** 'the metadata', or `topic/partition`. */
-  readonly name: string
-  readonly configuration: number
-  readonly voters: readonly BrokerId[]
-  /** The last slot known to be chosen. Entries up to `lastSlot` are kept, and later ones are lost. */
-  readonly chosen: number
-  readonly lastSlot: number
-  readonly nextOffset: number
-}
+/** How long one step is retried. Survivors may be starting, or electing leaders. */
+const STEP_MS = 20_000
+const RETRY_MS = 100
+const ROLL_CALL_PAUSE_MS = 500
 
-/** The plan or the result of an unsafe recovery. */
-export interface UnsafeRecovery {
-  readonly broker: BrokerId
-  readonly store: string
-  readonly clusterId: string
-  readonly groups: readonly LostGroup[]
-  /** Partitions without a voting replica in this folder. They are not changed. */
-  readonly elsewhere: readonly string[]
-  readonly isDone: boolean
-}
-
-export interface UnsafeRecoveryOptions {
-  /** False for a dry run. */
-  readonly isConfirmed: boolean
-  /** The operator's name, which is recorded in the metadata. */
-  readonly by: string
-  readonly wallMs: number
-  /** Requests the identity of the broker at an address. Rejects with `PeerUnreachable` if there is no response. */
-  readonly askHello?: (address: PeerAddress) => Promise<Hello>
+interface Parts {
+  readonly engine: Engine
+  readonly hosting: Hosting
+  readonly askHello: AskHello
+  readonly controller: ControllerCalls
+  readonly groups: Pick<GroupService, 'rewind'>
 }
 
 /**
- * Makes a stopped broker the only voter of its groups after their majority is permanently lost
- * (docs/protocol.md#unsafe-recovery). All its entries count as chosen; entries that only other brokers had are lost. An
- * operation in the metadata and a stop-sign in each log record the recovery.
- * Errors: DataFolderError, DamagedStoreError; 'would-lose-quorum' if other voters are alive; 'internal' if the store
- * cannot be trusted or belongs to no cluster.
+ * Lets the groups that have permanently lost their majority continue with their best surviving copy
+ * (docs/protocol.md#unsafe-recovery). Any surviving broker can run it, because there may be no controller. Each step is
+ * idempotent, so an interrupted recovery is simply run again.
  */
-export async function recoverUnsafely(
-  config: BrokerConfig,
-  options: UnsafeRecoveryOptions,
-): Promise<UnsafeRecovery> {
-  const { brokerId, dataFolder } = config
-  await checkFolder(dataFolder)
-  const failures: Error[] = []
-  const store = await LevelLogStore.open(dataFolder, {
-    brokerId,
-    onFailure: (error) => failures.push(error),
-    onIdle: () => {},
+export class UnsafeRecovery {
+  readonly #parts: Parts
+  readonly #survivors: SurvivorCalls
+  #isRunning = false
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#survivors = new SurvivorCalls(parts.engine, parts.hosting)
+  }
+
+  /** Errors: 'would-lose-quorum' if it is not needed or not safe; 'overloaded', 'replica-damaged', 'no-quorum'. */
+  async run(request: RecoveryRequest): Promise<Recovery> {
+    if (this.#isRunning)
+      throw new SynodError('overloaded', 'This broker is already running a recovery.', {
+        retryAfterMs: 1_000,
+      })
+    this.#isRunning = true
+    try {
+      const responding = await this.#rollCall()
+      const { plan, survivors } = await this.#plan(responding)
+      checkLost(plan, request.lost)
+      if (request.isDryRun) return this.#describe(plan, undefined)
+      checkRecoverable(plan)
+      return await this.#carryOut(plan, survivors, responding, request.by)
+    } finally {
+      this.#isRunning = false
+    }
+  }
+
+  async #rollCall(): Promise<readonly Replica[]> {
+    const { engine, askHello } = this.#parts
+    const { metadata, config, store, clock, self, registry, heartbeats, voteEligibility } = engine
+    if (voteEligibility.hasLostWrites || metadata.presentStore(self.broker) !== self.store)
+      throw refusal(`Broker ${self.broker} has lost its store.`, 'Ask a broker that has kept its data.')
+    const pause = () => sleep(clock, ROLL_CALL_PAUSE_MS)
+    const found = await respondingBrokers(
+      peerAddresses(metadata, config),
+      store.identity.clusterId,
+      askHello,
+      pause,
+    )
+    const { voters } = registry.replica(CONTROLLER_GROUP)!.paxos.configuration
+    const members = new Set([
+      ...metadata.brokers().map(({ id }) => id),
+      ...voters.map(({ broker }) => broker),
+    ])
+    const others = [...found].map(([broker, storeId]) => ({ broker, store: storeId }))
+    return [
+      self,
+      ...others.filter(
+        (one) => one.broker !== self.broker && members.has(one.broker) && !heartbeats.givenUp.has(one.store),
+      ),
+    ].sort((a, b) => a.broker - b.broker)
+  }
+
+  #plan(responding: readonly Replica[]): Promise<{ plan: RecoveryPlan; survivors: readonly Replica[] }> {
+    const { metadata } = this.#parts.engine
+    return this.#retry(async () => {
+      const { appliedSlot } = metadata
+      const partitions = [...metadata.topics()].flatMap((topic) => topic.partitions)
+      const groups = [CONTROLLER_GROUP, ...partitions.map(({ group }) => group)]
+      const reports = await Promise.all(
+        responding.map(({ broker }) => this.#survivors.report(broker, groups)),
+      )
+      // A partition that no broker was asked about would look as if it had no copy.
+      if (metadata.appliedSlot !== appliedSlot)
+        throw new SynodError('no-quorum', 'The metadata keeps changing.')
+      const survivors = responding.filter((_, at) => !reports[at]!.isFenced)
+      const copies = new Map<GroupId, Copy[]>()
+      for (const copy of reports.flatMap((report) => (report.isFenced ? [] : report.copies)))
+        copies.set(copy.group, [...(copies.get(copy.group) ?? []), copy])
+      const plan = planRecovery(metadata, { survivors, copies })
+      for (const [at, { hears }] of reports.entries()) {
+        const alive = hears.find((id) => plan.lostBrokers.includes(id) && !includesBroker(responding, id))
+        if (alive === undefined) continue
+        const detail = `Broker ${alive} does not respond here, but broker ${responding[at]!.broker} still hears it.`
+        throw new SynodError('no-quorum', detail, { hint: 'Repair the network, or stop that broker.' })
+      }
+      return { plan, survivors }
+    })
+  }
+
+  async #carryOut(
+    first: RecoveryPlan,
+    survivors: readonly Replica[],
+    responding: readonly Replica[],
+    by: string,
+  ): Promise<Recovery> {
+    const { engine, controller } = this.#parts
+    // From here on the groups without a majority cannot change, even if a lost broker returns.
+    await Promise.all(
+      survivors.map(({ broker }) => this.#retry(() => this.#survivors.giveUp(broker, first.lostStores))),
+    )
+    const own = first.metadata && (await this.#plan(responding)).plan.metadata
+    if (own !== undefined) await this.#takeOver([own])
+    await this.#retry(() => controller.catchUp())
+    // The recovered metadata may name partitions that this broker did not know.
+    const { partitions } = (await this.#plan(responding)).plan
+    const plan = { ...first, metadata: own, partitions }
+    const described = this.#describe(plan, undefined)
+    const operation = await this.#recoverPartitions(plan, by)
+    const damaged = described.partitions.filter(({ copy }) => copy === 'damaged')
+    if (damaged.length > 0) throw damagedCopy(damaged.map(({ topic, partition }) => `${topic}/${partition}`))
+    // A broker that runs on a new store gets its votes back by itself.
+    for (const broker of plan.lostBrokers) if (!includesBroker(responding, broker)) await this.#remove(broker)
+    engine.logger.warn({ operation }, noteOf(plan, by))
+    return { ...described, operation }
+  }
+
+  /** Returns the id of the operation. */
+  async #recoverPartitions(plan: RecoveryPlan, by: string): Promise<string> {
+    const { engine, controller } = this.#parts
+    const { metadata, self, time } = engine
+    for (const { id, subject } of metadata.runningOperations())
+      if (subject.kind === 'unsafe-recover')
+        await controller.change({ kind: 'cancelOperation', operation: id })
+    const rescues = plan.partitions.filter(({ copy }) => copy !== 'damaged')
+    const shared = { requestId: engine.newId(), groupCount: rescues.length, note: noteOf(plan, by) }
+    const record = ({ broker, store }: Replica, part: readonly Rescue[], isLast = false) => {
+      const recovered = part.map(({ group, configuration }) => ({ group, configuration }))
+      const command = { ...shared, broker, store, groups: recovered, isLast, keepsFactor: true } as const
+      return this.#retry(() => controller.change({ kind: 'recoverUnsafely', ...command, atMs: time.nowMs() }))
+    }
+    const recover = async (some: readonly Rescue[]) => {
+      // The other copies are deleted when the metadata no longer names them, so that comes second.
+      await this.#takeOver(some)
+      for (const own of byBroker(some))
+        for (const part of inParts(own, RECOVERED_GROUPS_MAX)) await record(own[0]!, part)
+    }
+    // The record comes first, so that no partition is recovered without a trace.
+    await record(self, [])
+    const isShard = ({ group }: Rescue) => metadata.partition(group)?.topic.name === SHARD_TOPIC_NAME
+    const logs = rescues.filter((rescue) => !isShard(rescue))
+    await recover(rescues.filter(isShard))
+    for (const part of byBroker(logs).flatMap((own) => inParts(own, GROUPS_MAX)))
+      await this.#retry(() => this.#rewindConsumers(part))
+    await recover(logs)
+    await record(self, [], true)
+    return metadata.operationStartedBy(shared.requestId)!.id
+  }
+
+  async #takeOver(rescues: readonly Rescue[]): Promise<void> {
+    await Promise.all(
+      byBroker(rescues).map((own) => {
+        const orders = own.map(({ group, configuration }) => ({ group, configuration }))
+        return this.#retry(() => this.#survivors.takeOver(own[0]!.broker, orders))
+      }),
+    )
+  }
+
+  /** Must precede the take-over, after which producers reuse the lost offsets. All `rescues` are on one broker. */
+  async #rewindConsumers(rescues: readonly Rescue[]): Promise<void> {
+    const { engine, groups } = this.#parts
+    const offsets = await this.#survivors.chooseTails(
+      rescues[0]!.broker,
+      rescues.map(({ group }) => group),
+    )
+    const ends = new Map<string, GroupPosition[]>()
+    for (const [at, { group }] of rescues.entries()) {
+      const found = engine.metadata.partition(group)
+      if (found === undefined) continue
+      const end = { partition: found.placement.partition, nextOffset: offsets[at]! }
+      ends.set(found.topic.id, [...(ends.get(found.topic.id) ?? []), end])
+    }
+    await groups.rewind([...ends].map(([topicId, each]) => ({ topicId, ends: each })))
+  }
+
+  /** Rebuilds the broker's replicas of the healthy partitions elsewhere, and keeps new partitions off it. */
+  async #remove(broker: BrokerId): Promise<void> {
+    const { engine, controller } = this.#parts
+    const requestId = engine.newId()
+    const wish = { kind: 'remove-broker', broker, isForced: true } as const
+    try {
+      await this.#retry(() => controller.change({ kind: 'startOperation', requestId, wish }))
+    } catch (error) {
+      if (!(error instanceof SynodError)) throw error
+      // The partitions work. The broker may be leaving already, or may have returned with a new store.
+      engine.logger.warn(
+        { code: error.code },
+        `The recovery did not remove broker ${broker}. ${error.message}`,
+      )
+    }
+  }
+
+  #describe(plan: RecoveryPlan, operation: string | undefined): Recovery {
+    const { metadata } = this.#parts.engine
+    const partitions = plan.partitions.map((rescue) => {
+      const { topic, placement } = metadata.partition(rescue.group)!
+      return { ...rescue, topic: topic.name, partition: placement.partition }
+    })
+    const healthyCount = metadata.partitionCount - partitions.length
+    return { lost: plan.lostBrokers, metadata: plan.metadata, partitions, healthyCount, operation }
+  }
+
+  async #retry<Result>(step: () => Promise<Result>): Promise<Result> {
+    const { clock } = this.#parts.engine
+    const endMs = clock.nowMs() + STEP_MS
+    for (;;) {
+      try {
+        return await step()
+      } catch (error) {
+        const isPeerGone = error instanceof PeerUnreachable || error instanceof PeerLost
+        const isUnknown = error instanceof SynodError && error.code === 'outcome-unknown'
+        if (!isPeerGone && !isUnknown && !isLeaderless(error)) throw error
+        if (clock.nowMs() >= endMs) throw unfinished(error as Error)
+      }
+      await sleep(clock, RETRY_MS)
+    }
+  }
+}
+
+function checkLost({ lostBrokers }: RecoveryPlan, named: readonly BrokerId[] | undefined): void {
+  if (named === undefined) return
+  const unnamed = lostBrokers.filter((broker) => !named.includes(broker))
+  if (unnamed.length > 0)
+    throw refusal(
+      `Broker ${unnamed.join(', ')} is missing too, but is not named as lost.`,
+      'Start it if its disk is intact: a recovery would give up its data.',
+    )
+  const found = named.filter((broker) => !lostBrokers.includes(broker))
+  if (found.length > 0)
+    throw refusal(
+      `Broker ${found.join(', ')} is not lost: it runs on its store, or is not a member.`,
+      'A dry run lists the lost brokers.',
+    )
+}
+
+function checkRecoverable({ metadata, partitions, lostBrokers }: RecoveryPlan): void {
+  if (metadata?.copy === 'damaged') throw damagedCopy(['the metadata'])
+  if (metadata !== undefined || partitions.length > 0) return
+  throw refusal(
+    'The metadata and all partitions have a majority: nothing is lost.',
+    lostBrokers.length === 0
+      ? 'No recovery is needed.'
+      : `Replace the disk of broker ${lostBrokers.join(', ')}, or remove it with force.`,
+  )
+}
+
+function noteOf({ lostBrokers, metadata, partitions }: RecoveryPlan, by: string): string {
+  const what = `${metadata === undefined ? '' : 'the metadata and '}${partitions.length} partitions`
+  const lost = lostBrokers.slice(0, 50).join(', ')
+  return `${by.slice(0, 200)} recovered ${what} without broker ${lost}. Data that only those brokers had is lost.`
+}
+
+function byBroker(rescues: readonly Rescue[]): Rescue[][] {
+  const brokers = new Set(rescues.map(({ broker }) => broker))
+  return [...brokers].map((id) => rescues.filter(({ broker }) => broker === id))
+}
+
+function includesBroker(replicas: readonly Replica[], id: BrokerId): boolean {
+  return replicas.some(({ broker }) => broker === id)
+}
+
+function refusal(detail: string, hint: string): SynodError {
+  return new SynodError('would-lose-quorum', detail, { hint })
+}
+
+function damagedCopy(names: readonly string[]): SynodError {
+  const detail = `The newest entries of ${names.slice(0, 10).join(', ')} are corrupt in every surviving copy, so that cannot continue.`
+  return new SynodError('replica-damaged', detail, {
+    hint: 'Restore a backup. For a partition: export its topic with --local, delete it, and remove the lost brokers with force.',
   })
-  try {
-    const recovery = await recoverStore(store, config, options)
-    if (failures[0] !== undefined) throw failures[0]
-    return recovery
-  } finally {
-    await store.close()
-  }
 }
 
-/** Like `recoverUnsafely`, for a store that is already open. */
-export async function recoverStore(
-  store: LogStore,
-  config: BrokerConfig,
-  options: UnsafeRecoveryOptions,
-): Promise<UnsafeRecovery> {
-  const { clusterId, storeId } = store.identity
-  const self = { broker: config.brokerId, store: storeId }
-  const found = await store.recover()
-  const own = found.find(({ group }) => group === CONTROLLER_GROUP)
-  if (own === undefined || clusterId === '')
-    throw refusal('The folder belongs to no cluster: there is nothing to recover.')
-  if (store.hasLostWrites || (await store.notes.read('fenced')) !== undefined)
-    throw refusal('The disk has lost writes that it had confirmed: this folder cannot be trusted.')
-  // All stored entries count as chosen from now on.
-  const metadata = heldMetadata(await loadGroup(store, own))
-  const {
-    askHello = bootstrapCalls(config, new BrokerSecrets(config, createLogger({ level: config.logLevel })))
-      .askHello,
-  } = options
-  const reachable = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
-  const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...reachable]))
-  if (!lost.includes(own)) {
-    if (hasMajority(own, [self, ...reachable])) throw notNeeded(own, reachable)
-    lost.unshift(own)
-  }
-  checkOthers(lost, reachable)
-  checkDamage(lost)
-  const names = namesOf(metadata.topics())
-  const voting = new Set(found.filter((each) => isVoter(each, self)).map(({ group }) => group))
-  const recovery: UnsafeRecovery = {
-    broker: self.broker,
-    store: storeId,
-    clusterId,
-    groups: lost.map((each) => describe(each, names)),
-    elsewhere: [...names].filter(([group]) => !voting.has(group)).map(([, name]) => name),
-    isDone: options.isConfirmed,
-  }
-  if (!options.isConfirmed) return recovery
-  const note: RecoveryNote = {
-    requestId: randomUUID(),
-    atMs: options.wallMs,
-    text: noteOf(recovery, options.by),
-  }
-  await store.begin()
-  await writeRecovery(store, self, lost, note, await shardRecoveries(store, metadata, lost, options.wallMs))
-  return recovery
-}
-
-/** Opening a folder without a store would format it. */
-async function checkFolder(folder: string): Promise<void> {
-  const text = await readFile(join(folder, 'store.json'), 'utf8').catch(() => '')
-  if (parseIdentity(text) === undefined) throw refusal(`There is no store in ${folder}.`)
-}
-
-/** Uses both the metadata and the seeds, because brokers may have moved. */
-function addressesOf(metadata: Metadata, { brokerId, seeds }: BrokerConfig): readonly PeerAddress[] {
-  const members = metadata.brokers().filter(({ id }) => id !== brokerId)
-  const known = members.map(({ internalHost, internalPort }) => ({ host: internalHost, port: internalPort }))
-  return [...known, ...seeds.filter(({ id }) => id !== brokerId)]
-}
-
-function isVoter({ state }: RecoveredGroup, self: ReplicaId): boolean {
-  const { number, voters } = state.configuration
-  return number > state.minConfiguration && among(voters, self)
-}
-
-function among(voters: readonly ReplicaId[], one: ReplicaId): boolean {
-  return voters.some(({ broker, store }) => broker === one.broker && store === one.store)
-}
-
-function hasMajority({ state }: RecoveredGroup, reachable: readonly ReplicaId[]): boolean {
-  const { voters } = state.configuration
-  return reachable.filter((one) => among(voters, one)).length >= majority(voters.length)
-}
-
-function notNeeded({ state }: RecoveredGroup, reachable: readonly ReplicaId[]): SynodError {
-  const alive = reachable.map(({ broker }) => broker).join(', ')
-  const voters = state.configuration.voters.map(({ broker }) => broker).join(', ')
-  const others = alive === '' ? 'This broker alone is' : `With brokers ${alive} this broker is`
-  return new SynodError('would-lose-quorum', `${others} a majority of ${voters}: nothing is lost.`, {
-    hint: 'Start this broker as usual.',
+function unfinished(cause: Error): SynodError {
+  const advice = cause instanceof SynodError && cause.hint !== undefined ? `${cause.hint} ` : ''
+  return new SynodError('no-quorum', `The recovery has stopped. ${cause.message}`, {
+    hint: `${advice}Check that all surviving brokers run, then start the recovery again.`,
+    cause,
   })
-}
-
-/** A live voter could continue with a diverging log. */
-function checkOthers(lost: readonly RecoveredGroup[], reachable: readonly ReplicaId[]): void {
-  const other = reachable.find((one) => lost.some(({ state }) => among(state.configuration.voters, one)))
-  if (other === undefined) return
-  throw new SynodError('would-lose-quorum', `Broker ${other.broker} is alive and is also a voter.`, {
-    hint: 'Choose the broker with the most data. Stop the others, and start them with empty data folders once this one is ready.',
-  })
-}
-
-function checkDamage(lost: readonly RecoveredGroup[]): void {
-  const damaged = lost.find((each) => each.damaged.length > 0)
-  if (damaged !== undefined)
-    throw refusal(`Group ${damaged.group} has damaged entries, which only another replica could repair.`)
-}
-
-function namesOf(topics: Iterable<Topic>): ReadonlyMap<GroupId, string> {
-  const names = new Map<GroupId, string>()
-  for (const { name, partitions } of topics)
-    for (const { group, partition } of partitions) names.set(group, `${name}/${partition}`)
-  return names
-}
-
-function describe(found: RecoveredGroup, names: ReadonlyMap<GroupId, string>): LostGroup {
-  const { group, state, applied } = found
-  const { number, voters, fromSlot } = state.configuration
-  return {
-    group,
-    name: group === CONTROLLER_GROUP ? 'the metadata' : (names.get(group) ?? `group ${group}`),
-    configuration: number,
-    voters: voters.map(({ broker }) => broker),
-    chosen: Math.max(applied.slot, fromSlot),
-    lastSlot: lastHeld(found),
-    nextOffset: applied.nextOffset,
-  }
-}
-
-function noteOf({ broker, groups, elsewhere }: UnsafeRecovery, by: string): string {
-  const voters = [...new Set(groups.flatMap((each) => each.voters))].sort((a, b) => a - b).join(', ')
-  const left = elsewhere.length === 0 ? '' : ` ${elsewhere.length} partitions were not on it.`
-  return `${by} made broker ${broker} go on alone with ${groups.length} groups of the brokers ${voters}. Data that only the other brokers had is lost.${left}`
-}
-
-function refusal(sentence: string): SynodError {
-  return new SynodError('internal', sentence)
 }

@@ -1,8 +1,12 @@
 import type { Command } from 'commander'
+import type { RecoveryJson } from '../../types/operation.ts'
 import { withAdminOptions } from '../access/admin-options.ts'
+import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson, type CallOptions } from '../http.ts'
 import { table, type Output } from '../output.ts'
-import { withClientOptions, type ClientOptions } from './client-options.ts'
+import { recoveryText } from '../recovery-text.ts'
+import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { waitFor, type OperationJson } from './operation.ts'
 
 export interface BrokerJson {
   readonly id: string
@@ -22,6 +26,21 @@ export interface ClusterJson {
   readonly brokers: readonly BrokerJson[]
 }
 
+export interface RecoveryOptions {
+  readonly lost?: readonly number[]
+  readonly yesLoseData?: boolean
+}
+
+interface MoveJson {
+  readonly topic: string
+  readonly partition: number
+  readonly from: readonly string[]
+  readonly to: readonly string[]
+}
+
+/** A recovery responds only when it has ended, and it retries each of its steps for a while. */
+const RECOVERY_TIMEOUT_MS = 300_000
+
 export function addCommand(program: Command, output: Output): void {
   const command = withAdminOptions(
     program.command('cluster').description('show the brokers and the controller'),
@@ -40,6 +59,64 @@ export function addCommand(program: Command, output: Output): void {
         await call(command.opts<ClientOptions>().url, 'v1/cluster/upgrade', { method: 'POST' })
       await show(upgradeText)
     })
+  withClientOptions(command.command('rebalance'))
+    .description('spread replicas and leaders evenly, for example over a new broker')
+    .option('--dry-run', 'only show what would move')
+    .option('--wait', 'wait until all replicas have moved')
+    .action((own: { dryRun?: boolean; wait?: boolean }) =>
+      rebalance({ ...own, ...command.opts<ClientOptions>() }, output),
+    )
+  withRecoveryOptions(withClientOptions(command.command('recover')))
+    .description('recover the partitions whose majority is permanently lost; by default, only show them')
+    .action((own: RecoveryOptions) => recover({ ...own, ...command.opts<ClientOptions>() }, output))
+}
+
+export function withRecoveryOptions(command: Command): Command {
+  return command
+    .option('--lost <brokers>', 'the ids of exactly the lost brokers, such as 4,5', (text) =>
+      text.split(',').map(wholeNumber),
+    )
+    .option('--yes-lose-data', 'confirm that data stored only on the lost brokers is lost')
+}
+
+async function recover(
+  { url, json, lost, yesLoseData }: RecoveryOptions & ClientOptions,
+  output: Output,
+): Promise<void> {
+  if (yesLoseData === true && lost === undefined)
+    throw new CommandError(EXIT.usage, 'Name the lost brokers with --lost.', {
+      hint: '`synod cluster recover` lists them, and changes nothing.',
+    })
+  const recovery = await callJson<RecoveryJson>(url, 'v1/cluster/recovery', {
+    method: 'POST',
+    json: { dryRun: yesLoseData !== true, lost: lost?.map(String) },
+    timeoutMs: RECOVERY_TIMEOUT_MS,
+  })
+  output.line(json === true ? JSON.stringify(recovery) : recoveryText(recovery, 'synod cluster recover'))
+}
+
+async function rebalance(
+  options: ClientOptions & { readonly dryRun?: boolean; readonly wait?: boolean },
+  output: Output,
+): Promise<void> {
+  const path = 'v1/cluster/rebalance'
+  if (options.dryRun !== true)
+    return waitFor(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
+  const { moves } = await callJson<{ moves: readonly MoveJson[] }>(options.url, path)
+  output.line(options.json === true ? JSON.stringify(moves) : movesText(moves))
+}
+
+function movesText(moves: readonly MoveJson[]): string {
+  if (moves.length === 0) return 'The cluster is balanced.'
+  const copyCount = moves.flatMap(({ from, to }) => to.filter((broker) => !from.includes(broker))).length
+  const leaderCount = moves.filter(({ from, to }) => from[0] !== to[0]).length
+  const rows = moves.map(({ topic, partition, from, to }) => [
+    `${topic}/${partition}`,
+    from.join(' '),
+    to.join(' '),
+  ])
+  const summary = `Replicas to copy: ${copyCount}. New preferred leaders: ${leaderCount}. Nothing was changed.`
+  return `${table(['partition', 'now', 'afterwards'], rows)}\n${summary}`
 }
 
 function upgradeText({ featureLevel, brokers }: ClusterJson): string {

@@ -89,6 +89,7 @@ function show(operation: OperationJson, options: ClientOptions, output: Output):
 
 function subjectText({ topic, partition, replicas, broker }: OperationJson): string {
   if (broker !== undefined) return `broker ${broker}`
+  if (topic === undefined) return 'all brokers'
   return `partition ${partition} of ${topic} to ${replicas?.join(', ')}`
 }
 

@@ -4,7 +4,7 @@ import type { GroupStart, InternalTopic } from '../../partition/hosting/group-ki
 import { MachineGroup } from '../../partition/hosting/machine-group.ts'
 import type { Waiting } from '../../partition/replica/proposals.ts'
 import { ENTRY_KIND } from '../../partition/replica/state-machine.ts'
-import { joinEntries, stampEntry } from '../machine/entry-codec.ts'
+import { encodeCommands, joinEntries, stampEntry } from '../machine/entry-codec.ts'
 import { ShardMachine, type AppliedEntry } from '../machine/shard-machine.ts'
 
 export const SHARD_TOPIC_NAME = '_synod.groups'
@@ -63,6 +63,12 @@ export class Shard extends MachineGroup<ShardMachine, AppliedEntry> {
 
   get isLeader(): boolean {
     return this.replica.isLeader && !this.#isStopped
+  }
+
+  recoveryCommand(): Uint8Array {
+    const body = encodeCommands([{ kind: 'recover', topics: [] }])
+    this.stamp(body)
+    return body
   }
 
   override stop(error: SynodError): void {

@@ -103,7 +103,7 @@ export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
   readonly member: string
 }
 
-/** Written offline by an unsafe recovery. `ends` names only the partitions that were recovered. */
+/** Written by an unsafe recovery. `ends` names only the partitions that it recovers. */
 export interface RecoverCommand {
   readonly kind: 'recover'
   readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]

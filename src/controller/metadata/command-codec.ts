@@ -3,7 +3,7 @@ import { unknownFeature, type FeatureLevel } from '../../types/feature-level.ts'
 import { invariant } from '../../types/invariant.ts'
 import { topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
 import { configError, requireLevel, SynodError } from '../../errors.ts'
-import { COMMANDS, type Command } from './commands.ts'
+import { COMMANDS, REPLICATION_FACTOR_LEVEL, type Command } from './commands.ts'
 import type { ConfigChange } from './topic-config.ts'
 
 export const COMMAND_BYTES_MAX = 256 * 1024
@@ -34,6 +34,11 @@ export function encodeProposal(proposed: Command, level: number): Uint8Array {
   if (typeof read !== 'object')
     throw new SynodError('malformed-request', `The controller does not accept ${read ?? 'this command'}.`)
   requireLevel(level, definitionOf(command.kind)!.level, `The command ${command.kind}`)
+  if (command.kind === 'startOperation' && 'steps' in command.wish)
+    requireLevel(level, REPLICATION_FACTOR_LEVEL, `The operation ${command.wish.kind}`)
+  if ('reverts' in command) requireLevel(level, REPLICATION_FACTOR_LEVEL, 'Reverting a planned move')
+  if ('keepsFactor' in command && level < REPLICATION_FACTOR_LEVEL)
+    return encodeCommand({ ...command, keepsFactor: undefined })
   if (command.kind === 'alterTopic' && command.config !== undefined)
     return encodeCommand({ ...command, config: settingsAt(level, command.config) })
   if (command.kind !== 'createTopic') return encodeCommand(command)

@@ -12,6 +12,8 @@ export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 export const REPLICATION_FACTOR_MAX = 7
 /** The most groups in one `recoverUnsafely` command. */
 export const RECOVERED_GROUPS_MAX = 1_000
+/** From this level on, partitions remember their replication factor, and operations restore and rebalance replicas. */
+export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 2
 
 const whole = z.int().min(0)
 const level = z.int().min(1)
@@ -27,6 +29,8 @@ const topicId = z.string().min(1).max(32)
 const requestId = z.string().min(1).max(64)
 /** The first replica is the preferred leader. */
 const replicas = z.array(broker).min(1).max(REPLICATION_FACTOR_MAX).readonly()
+/** The partitions remember how many replicas they had. From `REPLICATION_FACTOR_LEVEL` on. */
+const keepsFactor = z.literal(true).optional()
 const partitions = z.array(replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readonly()
 
 /** Set if a client requested the command. See `authorProblem`. */
@@ -70,6 +74,9 @@ const operationSpec = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('remove-broker'), broker, isForced: z.boolean() }),
   z.strictObject({ kind: z.literal('repair-broker'), broker }),
   z.strictObject({ kind: z.literal('replace-store'), broker, store }),
+  // From `REPLICATION_FACTOR_LEVEL` on. `steps` is the number of partitions in the controller's plan.
+  z.strictObject({ kind: z.literal('restore-replicas'), steps: whole }),
+  z.strictObject({ kind: z.literal('rebalance'), steps: whole }),
 ])
 
 function command<Kind extends string, Fields extends z.ZodRawShape>(
@@ -137,10 +144,11 @@ export const COMMANDS = [
   command('deleteTopic', 1, { name, ifRevision: whole.optional(), topicId: topicId.optional(), by }),
 
   command('startOperation', 1, { requestId, startedAtMs: whole, wish: operationSpec, by }),
-  // Starts to move one partition for an operation on a broker, if the partition is still in `configuration`.
-  command('changeReplicas', 1, { operation, group, configuration: whole, target: replicas }),
-  // Gives up a move whose new broker is down, so that another broker can be chosen.
-  command('abandonChange', 1, { operation, group }),
+  // Starts to move one partition for an operation that plans its own moves, if the partition is still in `configuration`.
+  command('changeReplicas', 1, { operation, group, configuration: whole, target: replicas, keepsFactor }),
+  // Gives up a move whose new broker is down, so that another broker can be chosen. With `reverts`, also one that is
+  // switching, from `REPLICATION_FACTOR_LEVEL` on.
+  command('abandonChange', 1, { operation, group, reverts: z.literal(true).optional() }),
   // The new replicas have caught up. From now on the controller may ask the leader to reconfigure.
   command('switchReplicas', 1, { operation, group }),
   // A leader was elected in configuration `number`.
@@ -159,8 +167,8 @@ export const COMMANDS = [
     problem: z.string().max(1_000).optional(),
     atMs: whole,
   }),
-  // Records the groups in which an operator made `broker` the only voter. A large recovery takes several commands with
-  // one `requestId`.
+  // Records the groups in which an operator made `broker` the only voter. A recovery can take several commands with one
+  // `requestId`.
   command('recoverUnsafely', 1, {
     requestId,
     broker,
@@ -172,6 +180,7 @@ export const COMMANDS = [
     groupCount: whole,
     note: z.string().max(1_000),
     isLast: z.boolean(),
+    keepsFactor,
     atMs: whole,
   }),
 

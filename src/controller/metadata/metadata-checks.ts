@@ -1,7 +1,12 @@
 import { GROUP_ID_MAX, type BrokerId } from '../../types/ids.ts'
 import type { Difference } from '../../types/settings.ts'
 import { topicSettings } from '../../types/topic-settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX, type BrokerInfo, type Topic } from '../../types/topic.ts'
+import {
+  PARTITIONS_PER_TOPIC_MAX,
+  replicationFactorOf,
+  type BrokerInfo,
+  type Topic,
+} from '../../types/topic.ts'
 import { PARTITIONS_PER_CLUSTER_MAX, type CommandOf, type Replicas } from './commands.ts'
 import type { Problem } from './outcomes.ts'
 
@@ -70,7 +75,7 @@ export function topicDifferences(topic: Topic, asked: CommandOf<'createTopic'>['
     {
       field: 'replicationFactor',
       asked: asked.replicationFactor,
-      actual: topic.partitions[0]!.replicas.length,
+      actual: replicationFactorOf(topic.partitions[0]!),
     },
   ]
   const differing = shape.filter((part) => part.asked !== undefined && part.asked !== part.actual)

@@ -103,10 +103,6 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.all()
   }
 
-  internalTopics(): IterableIterator<Topic> {
-    return this.#tables.topics.internal()
-  }
-
   listTopics(query: TopicQuery): readonly Topic[] {
     return this.#tables.topics.list(query)
   }

@@ -8,7 +8,9 @@ import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEv
 import {
   beginChange,
   cancelChange,
+  forgetFactor,
   recordConfiguration,
+  rememberFactor,
   sameBrokers,
   switchOver,
 } from '../placement/placement-change.ts'
@@ -49,7 +51,18 @@ function start(command: CommandOf<'startOperation'>, tables: Tables): MetadataAp
   const { wish } = command
   if (wish.kind === 'move-replicas') return startMove(command, wish, tables)
   if (wish.kind === 'replace-store') return startReplacement(command, wish, tables)
+  if ('steps' in wish) return startOnCluster(command, wish, tables)
   return startOnBroker(command, wish, tables)
+}
+
+function startOnCluster(
+  command: CommandOf<'startOperation'>,
+  { kind, steps }: Extract<OperationSpec, { steps: number }>,
+  tables: Tables,
+): MetadataApplied {
+  const other = tables.operations.running().find(({ subject }) => subject.kind === kind)
+  if (other !== undefined) return refused(inProgress('The placement of replicas', other.id))
+  return withoutEvents({ kind: 'operation', operation: tables.beginOperation(command, { kind }, steps) })
 }
 
 function startMove(
@@ -67,16 +80,17 @@ function startMove(
   if (problem !== undefined) return refused(problem)
   const subject = { ...wish, topicId: topic.id, group: placement.group }
   const operation = tables.beginOperation(command, subject, MOVE_STEPS)
-  const events = [replace(beginChange(placement, operation.id, wish.target), tables)]
-  if (!sameBrokers(placement.replicas, wish.target))
-    return { outcome: { kind: 'operation', operation }, events }
+  const isThere = sameBrokers(placement.replicas, wish.target)
+  const after = beginChange(isThere ? forgetFactor(placement) : placement, operation.id, wish.target)
+  const events = [replace(after, tables)]
+  if (!isThere) return { outcome: { kind: 'operation', operation }, events }
   const ended = tables.operations.end(operation.id, { state: 'done', atMs: command.startedAtMs })
   return { outcome: { kind: 'operation', operation: ended }, events }
 }
 
 function startOnBroker(
   command: CommandOf<'startOperation'>,
-  wish: Exclude<OperationSpec, { kind: 'move-replicas' | 'replace-store' }>,
+  wish: Exclude<OperationSpec, { kind: 'move-replicas' | 'replace-store' } | { steps: number }>,
   tables: Tables,
 ): MetadataApplied {
   const { members, operations, topics } = tables
@@ -107,16 +121,28 @@ function change(command: CommandOf<'changeReplicas'>, tables: Tables): MetadataA
   if (placement.change !== undefined || placement.configuration !== command.configuration) return OUTDATED
   const added = command.target.filter((broker) => !placement.replicas.includes(broker))
   if (added.some((broker) => tables.members.get(broker)?.membership !== 'active')) return OUTDATED
-  return carriedOut(replace(beginChange(placement, command.operation, command.target), tables))
+  const isShrinking = command.keepsFactor === true && command.target.length < placement.replicas.length
+  const before = isShrinking ? rememberFactor(placement) : placement
+  const after = beginChange(before, command.operation, command.target)
+  if (after.change === undefined) countStep(command.operation, tables)
+  return carriedOut(replace(after, tables))
+}
+
+/** A partition has reached its target. Operations on a broker count that broker's replicas instead. */
+function countStep(id: string, { operations }: Tables): void {
+  const operation = operations.get(id)
+  if (operation?.subject.kind === 'restore-replicas' || operation?.subject.kind === 'rebalance')
+    operations.progress(id, operation.stepsDone + 1)
 }
 
 function abandon(command: CommandOf<'abandonChange'>, tables: Tables): MetadataApplied {
   const placement = tables.topics.partition(command.group)?.placement
-  if (placement?.change?.operation !== command.operation || placement.change.phase !== 'learning')
-    return OUTDATED
+  if (placement?.change?.operation !== command.operation) return OUTDATED
+  if (placement.change.phase !== 'learning' && command.reverts !== true) return OUTDATED
   // An explicit move has no alternative brokers: it waits or is cancelled.
   if (tables.operations.get(command.operation)?.subject.kind === 'move-replicas') return OUTDATED
-  return carriedOut(replace(cancelChange(placement)!, tables))
+  const after = cancelChange(placement)
+  return after === undefined ? OUTDATED : carriedOut(replace(after, tables))
 }
 
 function switchReplicas(command: CommandOf<'switchReplicas'>, tables: Tables): MetadataApplied {
@@ -134,10 +160,11 @@ function record(command: CommandOf<'recordConfiguration'>, tables: Tables): Meta
   // A removed broker holds no replicas, so a configuration that includes it must be stale.
   if (command.replicas.some((broker) => tables.members.present(broker) === undefined)) return OUTDATED
   const after = recordConfiguration(placement, command.number, command.replicas, votersOf(command))
-  const event = replace(after, tables)
+  const ended = after.change === undefined ? placement.change?.operation : undefined
+  const isChosen = ended !== undefined && endMove(ended, after, command.atMs, tables)
+  const event = replace(isChosen ? forgetFactor(after) : after, tables)
   countReplaced(placement, after, tables)
-  if (placement.change !== undefined && after.change === undefined)
-    endMove(placement.change.operation, after, command.atMs, tables)
+  if (ended !== undefined) countStep(ended, tables)
   for (const { id, subject, stepsTotal } of tables.operations.running()) {
     if (!isLeaving(subject)) continue
     const ownSteps = subject.kind === 'remove-broker' ? 1 : 0
@@ -147,12 +174,13 @@ function record(command: CommandOf<'recordConfiguration'>, tables: Tables): Meta
   return carriedOut(event)
 }
 
-/** A move that ends on other brokers than its target was reverted. */
-function endMove(id: string, after: PartitionPlacement, atMs: number, tables: Tables): void {
+/** Returns whether an explicit move has reached its target. One that ends on other brokers was reverted. */
+function endMove(id: string, after: PartitionPlacement, atMs: number, tables: Tables): boolean {
   const operation = tables.operations.get(id)
-  if (operation?.state !== 'running' || operation.subject.kind !== 'move-replicas') return
+  if (operation?.state !== 'running' || operation.subject.kind !== 'move-replicas') return false
   const isThere = sameBrokers(after.replicas, operation.subject.target)
   tables.operations.end(id, { state: isThere ? 'done' : 'cancelled', atMs })
+  return isThere
 }
 
 function cancel(command: CommandOf<'cancelOperation'>, tables: Tables): MetadataApplied {
@@ -194,7 +222,7 @@ function end(command: CommandOf<'endOperation'>, tables: Tables): MetadataApplie
   if (operation?.state !== 'running') return OUTDATED
   if (isReplacement(operation)) return endReplacement(command, operation, tables)
   const { subject } = operation
-  const isOnBroker = subject.kind !== 'move-replicas'
+  const isOnBroker = 'broker' in subject
   // Replicas may have been placed on the broker after this command was proposed.
   if (command.state === 'done' && isOnBroker && topics.load(subject.broker).replicaCount > 0) return OUTDATED
   const { state, atMs, problem } = command

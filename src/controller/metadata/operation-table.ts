@@ -50,7 +50,7 @@ export class OperationTable {
   }
 
   runningOn(broker: BrokerId): Operation | undefined {
-    return this.running().find(({ subject }) => subject.kind !== 'move-replicas' && subject.broker === broker)
+    return this.running().find(({ subject }) => 'broker' in subject && subject.broker === broker)
   }
 
   start(entry: OperationEntry): void {

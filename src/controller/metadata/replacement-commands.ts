@@ -1,6 +1,7 @@
 import type { Replica } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
+import { rememberFactor } from '../placement/placement-change.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
 import type { CommandOf } from './commands.ts'
 import type { MemberTable } from './member-table.ts'
@@ -100,7 +101,7 @@ export function endReplacement(
 
 /**
  * Records that an operator made one broker the only voter of its partitions (docs/protocol.md#unsafe-recovery). The
- * groups themselves were already changed offline.
+ * groups themselves have already changed.
  */
 export function recoverUnsafely(command: CommandOf<'recoverUnsafely'>, tables: Tables): MetadataApplied {
   const { topics, operations } = tables
@@ -119,7 +120,7 @@ export function recoverUnsafely(command: CommandOf<'recoverUnsafely'>, tables: T
     if (moving?.subject.kind === 'move-replicas' && moving.state === 'running')
       operations.end(moving.id, { state: 'failed', atMs, problem: `Broker ${broker} goes on alone.` })
     const alone = {
-      ...placement,
+      ...(command.keepsFactor === true ? rememberFactor(placement) : placement),
       replicas: [broker],
       configuration,
       voters: [{ broker, store }],

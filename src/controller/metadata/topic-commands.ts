@@ -1,6 +1,6 @@
 import { groupId, topicId } from '../../types/ids.ts'
 import { topicSettings } from '../../types/topic-settings.ts'
-import type { PartitionPlacement, Topic } from '../../types/topic.ts'
+import { replicationFactorOf, type PartitionPlacement, type Topic } from '../../types/topic.ts'
 import { partitionLimitProblem, withCreator } from '../access/partition-limit.ts'
 import type { CommandOf, Replicas } from './commands.ts'
 import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
@@ -72,7 +72,7 @@ function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplie
   if (entry.alteredBy === requestId) return withoutEvents({ kind: 'altered', topic })
   if (ifRevision !== undefined && ifRevision !== topic.revision)
     return withoutEvents({ kind: 'etag-mismatch', topic })
-  const replicationFactor = topic.partitions[0]!.replicas.length
+  const replicationFactor = replicationFactorOf(topic.partitions[0]!)
   const config = topicSettings.merge(topic.config, command.config ?? {})
   const invalid = changeProblem(topic.config, config, replicationFactor)
   if (invalid !== undefined)

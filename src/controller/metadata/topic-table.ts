@@ -1,12 +1,6 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import {
-  isInternalTopic,
-  RESERVED_TOPIC_PREFIX,
-  type PartitionPlacement,
-  type Topic,
-  type TopicQuery,
-} from '../../types/topic.ts'
+import { isInternalTopic, type PartitionPlacement, type Topic, type TopicQuery } from '../../types/topic.ts'
 import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
@@ -74,15 +68,6 @@ export class TopicTable {
   /** In name order. */
   *all(): IterableIterator<Topic> {
     for (const name of this.#names) yield this.#entries.get(name)!.topic
-  }
-
-  *internal(): IterableIterator<Topic> {
-    for (
-      let index = this.#lowerBound(RESERVED_TOPIC_PREFIX);
-      isInternalTopic(this.#names[index] ?? '');
-      index++
-    )
-      yield this.#entries.get(this.#names[index]!)!.topic
   }
 
   put(entry: TopicEntry): void {

@@ -1,6 +1,6 @@
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
-import { missingMajority, missingSpareBroker, type LiveView } from './operation-obstacles.ts'
+import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-obstacles.ts'
 import type { OperationSpec } from '../metadata/commands.ts'
 
 /**
@@ -10,6 +10,11 @@ import type { OperationSpec } from '../metadata/commands.ts'
 export function checkAdmission(spec: OperationSpec, view: LiveView): void {
   const { metadata, isAlive } = view
   if (spec.kind === 'move-replicas') return checkTarget(spec, view)
+  if ('steps' in spec) {
+    const missing = missingBroker(view)
+    if (missing !== undefined) throw missing
+    return
+  }
   const { broker } = spec
   if (metadata.broker(broker) === undefined) return
   if (spec.kind === 'remove-broker') checkForce(broker, spec.isForced, isAlive(broker))

@@ -39,7 +39,7 @@ export function missingMajority(
     'would-lose-quorum',
     `Partition ${partition} of '${topic}' has ${alive} of ${replicas.length} replicas alive; ${needed} are needed to move one.`,
     {
-      hint: 'Bring the missing brokers back first: GET /v1/brokers shows them.',
+      hint: 'Bring the missing brokers back first: GET /v1/brokers shows them. If they are permanently lost: synod cluster recover',
       facts: { topic, partition, replicas: replicas.map(String) },
     },
   )
@@ -72,10 +72,25 @@ export function missingSpareBroker(
   )
 }
 
+/** A rebalance needs all brokers, or it would plan around one that is only restarting. */
+export function missingBroker({ eligible, isAlive }: LiveView): SynodError | undefined {
+  const dead = eligible.find((broker) => !isAlive(broker))
+  if (dead === undefined) return undefined
+  return new SynodError(
+    'not-enough-brokers',
+    `A rebalance needs all brokers, but broker ${dead} is not alive.`,
+    {
+      hint: `Start it. If it is permanently lost: DELETE /v1/brokers/${dead}?force=true`,
+    },
+  )
+}
+
 /** Describes the first partition that blocks a running operation, and what to do about it. */
 export function whyWaiting(operation: Operation, view: LiveView): string | undefined {
   const { state, subject } = operation
   if (state !== 'running') return undefined
+  const absent = subject.kind === 'rebalance' ? missingBroker(view) : undefined
+  if (absent !== undefined) return `The operation is waiting. ${absent.message} ${absent.hint}`
   for (const { name, partitions } of topicsOf(operation, view.metadata)) {
     for (const placement of partitions) {
       if (!isConcerned(placement, operation, view.metadata)) continue
@@ -105,6 +120,8 @@ function without(broker: BrokerId, view: LiveView): LiveView {
 function isConcerned(placement: PartitionPlacement, { id, subject }: Operation, metadata: Metadata): boolean {
   switch (subject.kind) {
     case 'move-replicas':
+    case 'restore-replicas':
+    case 'rebalance':
       return placement.change?.operation === id
     case 'replace-store': {
       const member = metadata.broker(subject.broker)

@@ -4,9 +4,13 @@ import type { Operation } from '../../types/operation.ts'
 import {
   isInternalTopic,
   REPLICATION_FACTOR_DEFAULT,
+  replicationFactorOf,
   type PartitionPlacement,
   type Topic,
 } from '../../types/topic.ts'
+import type { Metadata } from '../metadata/metadata.ts'
+import type { BrokerHealth } from './operation-obstacles.ts'
+import { hasMajority } from './operation-steps.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 
 /** The input of the pure planning functions. */
@@ -22,15 +26,25 @@ export interface ClusterSnapshot {
   hasMajority(placement: PartitionPlacement): boolean
 }
 
+export function snapshotOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): ClusterSnapshot {
+  return {
+    topics: () => metadata.topics(),
+    loads: metadata.loads(),
+    failureDomainOf: (broker) => metadata.broker(broker)?.failureDomain,
+    canTake: (broker) => isAlive(broker) && !isFull(broker),
+    hasMajority: (placement) => hasMajority(placement, metadata, isAlive),
+  }
+}
+
 export interface PlannedChange {
   readonly group: GroupId
   readonly configuration: number
   readonly target: readonly BrokerId[]
 }
 
-type BrokerOperation = Exclude<
+type BrokerOperation = Extract<
   Operation['subject'],
-  { kind: 'move-replicas' | 'replace-store' | 'unsafe-recover' }
+  { kind: 'drain-broker' | 'remove-broker' | 'repair-broker' }
 >
 
 /**
@@ -86,10 +100,10 @@ function bestSpare(
   replicas: readonly BrokerId[],
   staying: readonly BrokerId[],
   snapshot: ClusterSnapshot,
-  added?: ReadonlyMap<BrokerId, number>,
+  added: ReadonlyMap<BrokerId, number>,
 ): BrokerId | undefined {
   const domains = new Set(staying.map((broker) => snapshot.failureDomainOf(broker)))
-  const weight = (load: BrokerLoad) => load.replicaCount + (added?.get(load.id) ?? 0)
+  const weight = (load: BrokerLoad) => load.replicaCount + (added.get(load.id) ?? 0)
   const [best] = snapshot.loads
     .filter(({ id }) => !replicas.includes(id) && snapshot.canTake(id))
     .sort(
@@ -101,20 +115,34 @@ function bestSpare(
   return best?.id
 }
 
-/** More replicas for a partition that has fewer than the default. Undefined if it cannot get any now. */
-export function planGrowth(placement: PartitionPlacement, snapshot: ClusterSnapshot): BrokerId[] | undefined {
-  // A move cannot name a broker that is being drained.
-  if (!placement.replicas.every((broker) => snapshot.loads.some(({ id }) => id === broker))) return undefined
-  const target = [...placement.replicas]
-  while (target.length < REPLICATION_FACTOR_DEFAULT) {
-    const spare = bestSpare(target, target, snapshot)
-    if (spare === undefined) break
-    target.push(spare)
+/**
+ * Plans more replicas for up to `countMax` partitions that have too few, as far as brokers are available. Internal topics
+ * grow to the default, because a cluster that began with one broker must not keep them there.
+ */
+export function planGrowth(snapshot: ClusterSnapshot, countMax: number): PlannedChange[] {
+  const planned: PlannedChange[] = []
+  const added = new Map<BrokerId, number>()
+  for (const { name, partitions } of snapshot.topics()) {
+    const least = isInternalTopic(name) ? REPLICATION_FACTOR_DEFAULT : 1
+    for (const placement of partitions) {
+      if (planned.length >= countMax) return planned
+      const { group, configuration, replicas, change } = placement
+      const wanted = Math.max(least, replicationFactorOf(placement))
+      if (replicas.length >= wanted || change !== undefined || !snapshot.hasMajority(placement)) continue
+      const grown = [...replicas]
+      while (grown.length < wanted) {
+        const spare = bestSpare(grown, grown, snapshot, added)
+        if (spare === undefined) break
+        grown.push(spare)
+        added.set(spare, (added.get(spare) ?? 0) + 1)
+      }
+      if (grown.length === replicas.length) continue
+      // The first replica is the preferred leader. Without the rotation, the oldest broker would lead every partition.
+      const first = group % grown.length
+      planned.push({ group, configuration, target: [...grown.slice(first), ...grown.slice(0, first)] })
+    }
   }
-  if (target.length === placement.replicas.length || !snapshot.hasMajority(placement)) return undefined
-  // The first replica is the preferred leader. Without the rotation, the oldest broker would lead every partition.
-  const first = placement.partition % target.length
-  return [...target.slice(first), ...target.slice(0, first)]
+  return planned
 }
 
 /** Whether some replica has no possible target, alive or not, so that waiting cannot help. */

@@ -3,27 +3,32 @@ import type { BrokerId, Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import { LevelRaiser } from '../level-raiser.ts'
-import { controllerVoters, isStuck, planChanges, planGrowth, type ClusterSnapshot } from './operation-plan.ts'
 import {
-  changesForBrokers,
-  growthMoves,
-  hasMajority,
-  isCaughtUp,
-  movesTo,
-  votersOnRecord,
-} from './operation-steps.ts'
+  controllerVoters,
+  isStuck,
+  planChanges,
+  planGrowth,
+  snapshotOf,
+  type ClusterSnapshot,
+  type PlannedChange,
+} from './operation-plan.ts'
+import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
 import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
+import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
+import { REPLICATION_FACTOR_LEVEL } from '../metadata/commands.ts'
 import { isReplacement } from '../metadata/store-replacement.ts'
 import { DownBrokerTracker } from './down-broker-tracker.ts'
 
 /** The interval between rounds while operations run, and otherwise. */
 const ROUND_MS = 200
 const IDLE_MS = 1_000
-/** Limits concurrent moves for drains, removals and repairs, since each move copies a whole log. */
+/** Limits the concurrent moves that the controller plans, since each move copies a whole log. */
 export const CHANGES_MAX = 8
 /** If the target of such a move is down for this long, the move restarts with another broker. */
 const ABANDON_AFTER_MS = 10_000
+/** An operator who cancels the restoration of replicas gets this long without one. */
+const RESTORE_PAUSE_MS = 600_000
 
 /**
  * Drives operations on the controller. All progress is stored in the metadata and the groups, and every step is
@@ -79,7 +84,7 @@ export class OperationReconciler {
     await this.#attempt(() => this.#reconcileVoters())
     for (const operation of metadata.runningOperations()) await this.#attempt(() => this.#advance(operation))
     await this.#attempt(() => this.#repair())
-    await this.#attempt(() => this.#growInternalTopics())
+    await this.#attempt(() => this.#restoreReplicas())
     await this.#attempt(() => this.#raiseLevel())
   }
 
@@ -98,43 +103,30 @@ export class OperationReconciler {
       say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
   }
 
-  /** A cluster that began with one broker must not keep its internal topics on one. Other operations go first. */
-  async #growInternalTopics(): Promise<void> {
-    const { metadata, submit, requestId, wallMs } = this.#host
-    if (this.#isBusy) return
-    const snapshot = this.#snapshot()
-    for (const { id: topicId, name, partitions } of metadata.internalTopics()) {
-      for (const placement of partitions) {
-        const target = planGrowth(placement, snapshot)
-        if (target === undefined) continue
-        const wish = {
-          kind: 'move-replicas',
-          topic: name,
-          topicId,
-          partition: placement.partition,
-          target,
-        } as const
-        await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-        return
-      }
-    }
+  /** Starts to add replicas as soon as brokers can take them. */
+  async #restoreReplicas(): Promise<void> {
+    const { metadata, submit, requestId, wallMs, say } = this.#host
+    const isRestoring = ({ kind }: Operation['subject']) => kind === 'restore-replicas'
+    if (metadata.level < REPLICATION_FACTOR_LEVEL) return
+    if (metadata.runningOperations().some(({ subject }) => isRestoring(subject))) return
+    const steps = planGrowth(this.#snapshot(), Infinity).length
+    if (steps === 0 || this.#wasCancelled(isRestoring, RESTORE_PAUSE_MS)) return
+    const wish = { kind: 'restore-replicas', steps } as const
+    await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
+    say({ partitions: steps }, 'Adding replicas to partitions that have too few.')
   }
 
   /** Abandons moves to brokers that are down, so that the next plan chooses others. */
   async #abandon(): Promise<void> {
-    const { metadata, submit, isAlive, nowMs, wallMs } = this.#host
-    const growing = growthMoves(metadata)
-    const learning = [...changesForBrokers(metadata), ...growing].filter(
-      ({ change }) => change?.phase === 'learning',
-    )
-    const down = new Set(learning.flatMap(({ learners }) => learners.filter((id) => !isAlive(id))))
+    const { metadata, submit, isAlive, nowMs } = this.#host
+    const moves = plannedMoves(metadata)
+    const down = new Set(moves.flatMap(newBrokersOf).filter((id) => !isAlive(id)))
     const gone = this.#downLearners.update([...down], nowMs())
-    for (const { group, change, learners } of learning) {
-      if (change === undefined || !learners.some((broker) => gone.includes(broker))) continue
-      const { operation } = change
-      if (growing.some((move) => move.group === group))
-        await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
-      else await submit({ kind: 'abandonChange', operation, group })
+    for (const placement of moves) {
+      const { group, change } = placement
+      if (change === undefined || !newBrokersOf(placement).some((broker) => gone.includes(broker))) continue
+      const reverts = change.phase === 'switching' && ({ reverts: true } as const)
+      await submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
     }
   }
 
@@ -144,7 +136,7 @@ export class OperationReconciler {
       const { group, configuration, change, learners } = placement
       invariant(change !== undefined, 'A moving partition has a change.')
       // The leader counts progress by broker, so it may stem from a store that the broker has lost since.
-      if (!change.target.every((broker) => placement.replicas.includes(broker) || isAlive(broker))) return
+      if (!newBrokersOf(placement).every((broker) => isAlive(broker))) return
       if (change.phase === 'switching')
         await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
       else if (learners.every((broker) => isCaughtUp(state, broker)))
@@ -156,8 +148,15 @@ export class OperationReconciler {
     const { metadata, submit, wallMs } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
-    // An unsafe recovery writes all its commands offline.
+    // The broker that runs an unsafe recovery sends all its commands.
     if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover') return
+    if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
+    if (subject.kind === 'rebalance') {
+      // Without a broker that is only restarting, the rebalance would end early.
+      if (metadata.loads().every((broker) => this.#host.isAlive(broker.id)))
+        await this.#followPlan(operation, planRebalance)
+      return
+    }
     if (subject.kind === 'move-replicas') {
       if (metadata.partition(subject.group)?.placement.change?.operation === id) return
       const problem = `Topic '${subject.topic}' was deleted.`
@@ -173,18 +172,43 @@ export class OperationReconciler {
       return
     }
     const snapshot = this.#snapshot()
-    const planned = planChanges(subject, snapshot, Math.max(0, CHANGES_MAX - this.#copyingCount(snapshot)))
-    await Promise.all(planned.map((change) => submit({ kind: 'changeReplicas', operation: id, ...change })))
-    const isMoving = metadata.changing().some(({ change }) => change?.operation === id)
-    if (planned.length > 0 || isMoving || !isStuck(subject, snapshot)) return
+    const planned = planChanges(subject, snapshot, this.#freeMoves(snapshot))
+    await this.#begin(id, planned)
+    if (planned.length > 0 || this.#isMoving(id) || !isStuck(subject, snapshot)) return
     const problem = `No other broker can hold the replicas that are left on broker ${subject.broker}.`
     await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
   }
 
+  /** Begins the next moves of a plan, and ends the operation when the plan has none left. */
+  async #followPlan(
+    { id, subject }: Operation,
+    plan: (snapshot: ClusterSnapshot, countMax: number) => PlannedChange[],
+  ): Promise<void> {
+    const { submit, wallMs, say } = this.#host
+    const snapshot = this.#snapshot()
+    const countMax = this.#freeMoves(snapshot)
+    if (countMax === 0) return
+    const planned = plan(snapshot, countMax)
+    if (planned.length > 0 || this.#isMoving(id)) return this.#begin(id, planned)
+    await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+    say({ operation: id, kind: subject.kind }, 'Finished an operation.')
+  }
+
+  async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
+    const { submit } = this.#host
+    await Promise.all(
+      planned.map((change) => submit({ kind: 'changeReplicas', operation, ...change, keepsFactor: true })),
+    )
+  }
+
+  #isMoving(operation: string): boolean {
+    return this.#host.metadata.changing().some(({ change }) => change?.operation === operation)
+  }
+
   /** Moves without a majority may stall forever, so they do not count against the limit. */
-  #copyingCount(snapshot: ClusterSnapshot): number {
-    return changesForBrokers(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
-      .length
+  #freeMoves(snapshot: ClusterSnapshot): number {
+    const copying = plannedMoves(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
+    return Math.max(0, CHANGES_MAX - copying.length)
   }
 
   /** A broker that is removed by force never returns, so explicit moves to it cannot finish. */
@@ -221,7 +245,7 @@ export class OperationReconciler {
 
   /** Starts a repair for each broker that has been down too long, and cancels it if the broker returns. */
   async #repair(): Promise<void> {
-    const { metadata, submit, isAlive, nowMs, wallMs, requestId } = this.#host
+    const { metadata, submit, isAlive, nowMs, wallMs, requestId, replaceAfterMs = 0 } = this.#host
     const brokers = metadata.brokers().map(({ id }) => id)
     const gone = this.#downBrokers.update(
       brokers.filter((id) => !isAlive(id)),
@@ -233,7 +257,8 @@ export class OperationReconciler {
     }
     for (const broker of gone) {
       const wish = { kind: 'repair-broker', broker } as const
-      if (metadata.operationOn(broker) !== undefined || this.#wasRecentlyCancelled(broker)) continue
+      const isRepair = (other: Operation['subject']) => other.kind === wish.kind && other.broker === broker
+      if (metadata.operationOn(broker) !== undefined || this.#wasCancelled(isRepair, replaceAfterMs)) continue
       if (planChanges(wish, this.#snapshot(), 1).length === 0) continue
       await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
       this.#host.say(
@@ -243,29 +268,21 @@ export class OperationReconciler {
     }
   }
 
-  /** Cancelling a repair postpones the next one by `replaceAfterMs`. Otherwise the next round would restart it. */
-  #wasRecentlyCancelled(broker: BrokerId): boolean {
-    const { metadata, wallMs, replaceAfterMs = 0 } = this.#host
+  /** Cancelling an automatic operation postpones the next one. Otherwise the next round would restart it. */
+  #wasCancelled(matches: (subject: Operation['subject']) => boolean, withinMs: number): boolean {
+    const { metadata, wallMs } = this.#host
     const nowMs = wallMs()
     return metadata.operations().some(
       ({ subject, state, endedAtMs = 0 }) =>
-        subject.kind === 'repair-broker' &&
-        subject.broker === broker &&
+        matches(subject) &&
         state === 'cancelled' &&
-        // A date far in the future came from a wrong clock, and must not block repairs until then.
-        Math.abs(nowMs - endedAtMs) < replaceAfterMs,
+        // A date far in the future came from a wrong clock, and must not block the operation until then.
+        Math.abs(nowMs - endedAtMs) < withinMs,
     )
   }
 
   #snapshot(): ClusterSnapshot {
-    const { metadata, isAlive, isFull } = this.#host
-    return {
-      topics: () => metadata.topics(),
-      loads: metadata.loads(),
-      failureDomainOf: (broker) => metadata.broker(broker)?.failureDomain,
-      canTake: (broker) => isAlive(broker) && !isFull(broker),
-      hasMajority: (placement) => hasMajority(placement, metadata, isAlive),
-    }
+    return snapshotOf(this.#host.metadata, this.#host)
   }
 
   #replicasOf(brokers: readonly BrokerId[]): ReplicaId[] {

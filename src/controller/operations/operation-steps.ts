@@ -1,7 +1,7 @@
 import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { majority } from '../../types/majority.ts'
-import { isInternalTopic, type PartitionPlacement } from '../../types/topic.ts'
+import type { PartitionPlacement } from '../../types/topic.ts'
 import type { GroupState } from '../../partition/routing/inspect.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import type { CommandOf } from '../metadata/commands.ts'
@@ -29,25 +29,22 @@ export function hasMajority(
   return placement.replicas.filter(isVoting).length >= majority(placement.replicas.length)
 }
 
-/** The moves of drains, removals and repairs. Unlike explicit moves, they accept any target broker. */
-export function changesForBrokers(metadata: Changes): PartitionPlacement[] {
+/** The moves that the controller has planned. Unlike explicit moves, they accept any target broker. */
+export function plannedMoves(metadata: Changes): PartitionPlacement[] {
   return metadata.changing().filter((placement) => !isExplicitMove(placement, metadata))
 }
 
-/** The moves that grow internal topics. They look like explicit moves, but no operator watches them. */
-export function growthMoves(metadata: Changes): PartitionPlacement[] {
-  return metadata.changing().filter(({ change }) => {
-    const subject = change && metadata.operation(change.operation)?.subject
-    return subject?.kind === 'move-replicas' && isInternalTopic(subject.topic)
-  })
+/** The brokers to which a running move adds a replica. */
+export function newBrokersOf({ change, replicas }: PartitionPlacement): BrokerId[] {
+  return change?.target.filter((broker) => !replicas.includes(broker)) ?? []
 }
 
 /** The ids of the explicit moves that add a replica to this broker, excluding reverted ones. */
 export function movesTo(broker: BrokerId, metadata: Changes): string[] {
   return metadata
     .changing()
-    .filter((placement) => isExplicitMove(placement, metadata) && !placement.replicas.includes(broker))
-    .flatMap(({ change }) => (change?.target.includes(broker) === true ? [change.operation] : []))
+    .filter((placement) => isExplicitMove(placement, metadata) && newBrokersOf(placement).includes(broker))
+    .map(({ change }) => change!.operation)
 }
 
 /** Whether an operator requested this move and chose its target. */

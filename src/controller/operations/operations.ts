@@ -1,12 +1,15 @@
 import type { Author } from '../../access/principal.ts'
 import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Operation } from '../../types/operation.ts'
+import type { Operation, PlannedMove } from '../../types/operation.ts'
 import type { Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../metadata/metadata-group.ts'
 import { liveViewOf, whyWaiting, type LiveView, type BrokerHealth } from './operation-obstacles.ts'
+import { checkAdmission } from './operation-admission.ts'
+import { snapshotOf } from './operation-plan.ts'
+import { planRebalance } from './rebalance-plan.ts'
 import type { OperationSpec } from '../metadata/commands.ts'
 import type { ControllerRequest } from '../requests.ts'
 
@@ -53,6 +56,23 @@ export class Operations {
 
   remove(broker: BrokerId, isForced: boolean, by?: Author): Promise<Operation> {
     return this.#start({ kind: 'remove-broker', broker, isForced }, by)
+  }
+
+  /** The changes that a rebalance would make now, by topic and partition. */
+  async planRebalance(): Promise<readonly PlannedMove[]> {
+    await this.#calls.catchUp()
+    const { metadata } = this.#group
+    checkAdmission({ kind: 'rebalance', steps: 0 }, liveViewOf(metadata, this.#health))
+    return planRebalance(snapshotOf(metadata, this.#health), Infinity)
+      .map(({ group, target }) => {
+        const { topic, placement } = metadata.partition(group)!
+        return { topic: topic.name, partition: placement.partition, from: placement.replicas, to: target }
+      })
+      .sort((a, b) => a.topic.localeCompare(b.topic, 'en') || a.partition - b.partition)
+  }
+
+  async rebalance(by?: Author): Promise<Operation> {
+    return this.#start({ kind: 'rebalance', steps: (await this.planRebalance()).length }, by)
   }
 
   /** Lets a drained broker receive replicas again. */

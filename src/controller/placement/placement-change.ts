@@ -1,6 +1,6 @@
 import type { BrokerId, Replica, StoreId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { PartitionPlacement } from '../../types/topic.ts'
+import { replicationFactorOf, type PartitionPlacement } from '../../types/topic.ts'
 
 export function sameBrokers(a: readonly BrokerId[], b: readonly BrokerId[]): boolean {
   return a.length === b.length && a.every((broker) => b.includes(broker))
@@ -24,6 +24,17 @@ export function assignedBrokers(placement: PartitionPlacement): readonly BrokerI
 /** The broker's store in the recorded configuration; undefined means its registered store. */
 export function storeOnRecord({ voters }: PartitionPlacement, broker: BrokerId): StoreId | undefined {
   return voters?.find((voter) => voter.broker === broker)?.store
+}
+
+/** Call it before a partition gives up replicas that it should get back. */
+export function rememberFactor(placement: PartitionPlacement): PartitionPlacement {
+  return { ...placement, replicationFactor: replicationFactorOf(placement) }
+}
+
+/** An operator has chosen the replicas, and so their number. */
+export function forgetFactor(placement: PartitionPlacement): PartitionPlacement {
+  const { replicationFactor: _, ...rest } = placement
+  return rest
 }
 
 /** Adds the new replicas as learners. Reordering the same brokers needs no new configuration and applies at once. */

@@ -3,11 +3,12 @@ import type { BrokerId } from '../../types/ids.ts'
 /**
  * Picks a leader from each replica set so that leader counts are as even as possible. Starts with the least loaded
  * member of each set, then shifts leaderships along chains of sets to a broker that has at least two fewer. When no
- * such chain remains, the result is an optimal semi-matching.
+ * such chain remains, the result is an optimal semi-matching. `startsWithFirst` keeps today's leaders where it can.
  */
 export function balanceLeaders(
   sets: readonly (readonly BrokerId[])[],
   present: ReadonlyMap<BrokerId, number>,
+  { startsWithFirst = false } = {},
 ): BrokerId[] {
   const counts = new Map(present)
   const countOf = (broker: BrokerId) => counts.get(broker) ?? 0
@@ -18,7 +19,9 @@ export function balanceLeaders(
     ledBy.set(leader, (ledBy.get(leader) ?? new Set()).add(index))
   }
   for (const [index, set] of sets.entries()) {
-    const leader = set.reduce((best, broker) => (countOf(broker) < countOf(best) ? broker : best))
+    const leader = startsWithFirst
+      ? set[0]!
+      : set.reduce((best, broker) => (countOf(broker) < countOf(best) ? broker : best))
     setLeader(index, leader)
     counts.set(leader, countOf(leader) + 1)
   }

@@ -23,7 +23,7 @@ import { findTopicPartition } from './partitions.ts'
 const LIST_LIMIT = 100
 const BROKER_ID_MAX = 65_535
 
-const started = {
+export const started = {
   description: 'The operation has started. `Location` shows its progress.',
   content: json(operationSchema),
   headers: responseHeaders.extend({
@@ -96,7 +96,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs ' +
         '`force`: its partitions recover from their other replicas, which requires a live majority of each. If no ' +
-        'spare broker exists, they keep fewer replicas.',
+        'spare broker exists, they have fewer replicas until one joins.',
       request: {
         params: brokerParams,
         query: z.object({
@@ -260,12 +260,12 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-function locationOf({ id }: Operation) {
+export function locationOf({ id }: Operation) {
   return { Location: `/v1/operations/${id}` }
 }
 
 /** Throws `code` if the number is not a valid broker id. */
-function namedBroker(text: string, code: ErrorCode = 'not-found'): BrokerId {
+export function namedBroker(text: string, code: ErrorCode = 'not-found'): BrokerId {
   const id = Number(text)
   if (id >= 1 && id <= BROKER_ID_MAX) return brokerId(id)
   throw new SynodError(code, `There is no broker '${text}'.`, { hint: 'List them with GET /v1/brokers.' })

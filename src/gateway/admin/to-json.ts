@@ -5,7 +5,7 @@ import { timeText } from '../records/timestamp.ts'
 import type { BrokerStats } from '../../statistics/port.ts'
 import type { RecentPast } from '../../types/events/recent-past.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
-import type { Topic } from '../../types/topic.ts'
+import { replicationFactorOf, type Topic } from '../../types/topic.ts'
 import type { brokerSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
 import { leadershipJson } from '../api/leadership.ts'
@@ -28,7 +28,7 @@ export function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchem
     name: topic.name,
     id: topic.id,
     partitionCount: topic.partitions.length,
-    replicationFactor: Math.max(1, ...topic.partitions.map(({ replicas }) => replicas.length)),
+    replicationFactor: Math.max(1, ...topic.partitions.map(replicationFactorOf)),
     config: topic.config,
     createdAt: timeText(topic.createdAtMs),
   }

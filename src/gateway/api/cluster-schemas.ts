@@ -142,6 +142,8 @@ export const operationSchema = z
         'repair-broker',
         'replace-store',
         'unsafe-recover',
+        'restore-replicas',
+        'rebalance',
       ])
       .describe('The kind of change.'),
     state: z.enum(['running', 'done', 'failed', 'cancelled']),
@@ -152,11 +154,11 @@ export const operationSchema = z
       .optional()
       .describe('The target replicas, preferred leader first.'),
     broker: brokerIdSchema(
-      'The broker whose replicas are moved, whose store is replaced, or that continues alone.',
+      'The broker whose replicas are moved, whose store is replaced, or that ran a recovery.',
     ).optional(),
-    store: z.string().optional().describe('The store that replaces the lost store, or that continues alone.'),
+    store: z.string().optional().describe('The store that replaces the lost store, or that ran a recovery.'),
     stepsDone: count('The number of completed steps.'),
-    stepsTotal: count('The total number of steps: the replicas of a broker, or the phases of a move.'),
+    stepsTotal: count('The total number of steps: partitions, or the phases of a move.'),
     startedAt: time('When the operation was requested.'),
     endedAt: time('Omitted while the operation is running.').optional(),
     problem: z

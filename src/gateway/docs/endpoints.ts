@@ -7,6 +7,7 @@ import { ISSUER_ENDPOINTS } from '../access/issuer-endpoints.ts'
 import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
 import { CLUSTER_EVENTS_ENDPOINT, KILL_ENDPOINT } from '../admin/cluster-events.ts'
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
+import { CLUSTER_CHANGE_ENDPOINTS } from '../admin/cluster-changes.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
 import { STATISTICS_ENDPOINTS } from '../admin/statistics.ts'
@@ -53,6 +54,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   CLUSTER_EVENTS_ENDPOINT,
   KILL_ENDPOINT,
   ...OPERATION_ENDPOINTS,
+  ...CLUSTER_CHANGE_ENDPOINTS,
   ...CALLER_ENDPOINTS,
   ...BROWSER_ENDPOINTS,
   ...KEY_ENDPOINTS,

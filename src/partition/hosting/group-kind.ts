@@ -36,6 +36,8 @@ export interface HostedGroup {
   readonly highWatermark?: number
   /** The settings of the group's topic changed. */
   configure?(config: TopicConfig): void
+  /** The command that tells the state machine, in an unsafe recovery, that its log may have lost its end. */
+  recoveryCommand?(): Uint8Array
   /** Rejects all pending calls with `error`. */
   stop(error: SynodError): void
 }

@@ -97,8 +97,25 @@ export class Heartbeats {
   isVoting(broker: BrokerId, registered: StoreId | undefined): boolean {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
-    if (store === undefined) return false
+    if (store === undefined || this.#options.lossDetector.givenUp.has(store.storeId)) return false
     return !store.isFenced && (registered === undefined || registered === store.storeId)
+  }
+
+  /** Whether the peer may run on a store that was given up. Such a store's log must never reach the replicas here. */
+  mayBeGivenUp(broker: BrokerId): boolean {
+    const { givenUp } = this.#options.lossDetector
+    if (givenUp.size === 0) return false
+    const store = this.#view?.peers.get(broker)?.store
+    return store === undefined || givenUp.has(store.storeId)
+  }
+
+  get givenUp(): ReadonlySet<StoreId> {
+    return this.#options.lossDetector.givenUp
+  }
+
+  /** Permanently shuts out these stores of other brokers. */
+  giveUp(stores: readonly StoreId[]): void {
+    if (this.#options.lossDetector.giveUp(stores)) this.#publishStoreStatus()
   }
 
   setPeers(peers: readonly BrokerId[]): void {

@@ -124,6 +124,13 @@ export class Hosting {
     )
   }
 
+  /** Starts a replica that is not placed here, for an unsafe recovery of a partition of which no copy is left. */
+  adopt(topic: Topic, placement: PartitionPlacement): void {
+    if (this.#options.registry.partition(placement.group) !== undefined) return
+    if (this.#stored.has(placement.group)) this.#open(topic, placement)
+    else this.#create(topic, placement)
+  }
+
   /** Resolves when the background deletions have finished. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#deletions)

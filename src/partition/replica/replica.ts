@@ -140,6 +140,16 @@ export class Replica<Result> implements TurnTaker {
     return this.#requests.reconfigure(voters, timeoutMs, after)
   }
 
+  /** Prepares `takeOver`: applies the undecided entries, without a majority. */
+  chooseTail(): void {
+    this.#push({ kind: 'chooseTail' })
+  }
+
+  /** Makes this replica the only voter, without a majority. `paxos.configuration` shows whether it has happened. */
+  takeOver(number: number, body?: Uint8Array): void {
+    this.#push({ kind: 'takeOver', number, body })
+  }
+
   /** Sets the learners of configuration `since`. Call this at startup and whenever the placement changes. */
   setLearners(replicas: readonly ReplicaId[], since?: number): void {
     this.#push({ kind: 'learners', replicas, since })

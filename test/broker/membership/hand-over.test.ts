@@ -47,8 +47,9 @@ test('no request fails while the brokers stop and start one after the other', as
     await cluster.pass(100)
     stopping.push(id)
     await cluster.stop(id)
-    stopping.pop()
     await cluster.open(id)
+    await cluster.until(() => cluster.services(id))
+    stopping.pop()
     await cluster.allReady()
     await cluster.until(() => {
       for (const [partition, { group, replicas }] of topic.partitions.entries()) {

@@ -25,3 +25,16 @@ test('synod cluster shows brokers and controller', async (t) => {
   const json = (await runCommand(cluster, 'cluster', '--json', '--url', address)).lines
   assert.deepEqual(JSON.parse(json[0] ?? ''), { id: 'c1', controller: '1', brokers: BROKERS })
 })
+
+test('synod cluster rebalance --dry-run lists the moves', async (t) => {
+  const moves = [{ topic: 'orders', partition: 2, from: ['1', '2'], to: ['4', '2'] }]
+  const { url } = await startFakeCluster(t, (request, response) =>
+    sendJson(response, request.method === 'GET' ? 200 : 500, { moves }),
+  )
+  const { lines } = await runCommand(cluster, 'cluster', 'rebalance', '--dry-run', '--url', url)
+  assert.match(lines[0] ?? '', /orders\/2 +1 2 +4 2\nReplicas to copy: 1\. New preferred leaders: 1\./)
+})
+
+test('synod cluster recover loses no data unless the lost brokers are named', async () => {
+  await assert.rejects(runCommand(cluster, 'cluster', 'recover', '--yes-lose-data'), /--lost/)
+})

@@ -8,8 +8,10 @@ import {
   controllerVoters,
   isStuck,
   planChanges,
+  planGrowth,
   type ClusterSnapshot,
 } from '../../../src/controller/operations/operation-plan.ts'
+import { planRebalance } from '../../../src/controller/operations/rebalance-plan.ts'
 import { pluck } from '../../support/lists.ts'
 import { ids, placedOn } from '../command-arbitrary.ts'
 
@@ -124,5 +126,41 @@ test('the chosen voters exclude leaving brokers and are stable', () => {
       assert.equal(again, undefined)
     }),
     { numRuns: 1_000 },
+  )
+})
+
+test('a partition gets its missing replicas in unused failure domains, on live brokers', () => {
+  const snapshot = snapshotOf({
+    partitions: [[1]],
+    brokers: { 1: 'a', 2: 'a', 3: 'b', 4: 'b', 5: 'c', 6: 'c' },
+    dead: [5],
+  })
+  assert.deepEqual(planGrowth(snapshot, 8), [])
+  const [topic] = snapshot.topics()
+  const short = { ...topic!, partitions: [{ ...topic!.partitions[0]!, replicationFactor: 3 }] }
+  const [change] = planGrowth({ ...snapshot, topics: () => [short] }, 8)
+  assert.deepEqual(change!.target.toSorted(), ids(1, 3, 6))
+})
+
+test('a rebalance in steps ends, never uses fewer failure domains, and evens out brokers that have their own', () => {
+  const replicas = fc.shuffledSubarray([1, 2, 3, 4], { minLength: 1, maxLength: 3 })
+  const domains = fc.constantFrom('abcdef', 'aabbcc', 'aaaabc', 'aaaaaa')
+  fc.assert(
+    fc.property(fc.array(replicas, { maxLength: 40 }), domains, (before, letters) => {
+      const brokers = Object.fromEntries(letters.split('').map((letter, at) => [at + 1, letter]))
+      const partitions: (readonly number[])[] = [...before]
+      for (let round = 0; ; round++) {
+        assert.ok(round < 200, 'The rebalance does not end.')
+        const planned = planRebalance(snapshotOf({ partitions, brokers }), 8)
+        if (planned.length === 0) break
+        for (const { group, target } of planned) partitions[group - 1] = target
+      }
+      for (const [at, set] of partitions.entries()) {
+        assert.equal(new Set(set).size, before[at]!.length)
+        assert.equal(new Set(set.map((id) => brokers[id])).size, Math.min(set.length, new Set(letters).size))
+      }
+      const counts = pluck(snapshotOf({ partitions, brokers }).loads, 'replicaCount')
+      if (letters === 'abcdef') assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, counts.join())
+    }),
   )
 })

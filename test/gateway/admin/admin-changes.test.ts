@@ -61,3 +61,25 @@ test('operations are listed, shown and cancelled', async (t) => {
   await api.post('/v1/operations/op1/cancel').expect(fields({ problem: 'It was cancelled.' }))
   await api.post('/v1/operations/op1/cancel').expect(problem('operation-ended'))
 })
+
+test('a rebalance is shown, and then started', async (t) => {
+  const { api, ports } = await openGateway(t)
+  const move = { topic: 'orders', partition: 0, from: ['1', '2', '3'], to: ['3', '2', '1'] }
+  await api.get('/v1/cluster/rebalance').expect(200, { moves: [move] })
+  assert.deepEqual(ports.operations.all, [])
+  await api
+    .post('/v1/cluster/rebalance')
+    .expect(202)
+    .expect(fields({ id: 'op1', kind: 'rebalance' }))
+})
+
+test('a recovery must name the lost brokers, unless it is a dry run', async (t) => {
+  const { api } = await openGateway(t)
+  const post = (body: object) => api.post('/v1/cluster/recovery').send(body)
+  const copy = { voters: ['1', '2', '3'], broker: '1', copy: 'kept', nextOffset: 7, undecidedCount: 0 }
+  const partitions = [{ topic: 'orders', partition: 0, ...copy }]
+  await post({ dryRun: true }).expect(200, { lost: [], partitions, healthyCount: 2 })
+  await post({ dryRun: false }).expect(problem('invalid-field'))
+  await post({ lost: ['2', '3'] }).expect(problem('invalid-field'))
+  await post({ dryRun: false, lost: ['2', '3'] }).expect(fields({ lost: ['2', '3'], operation: 'op1' }))
+})

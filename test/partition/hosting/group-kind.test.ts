@@ -133,7 +133,7 @@ test('an internal topic grows onto another broker if its new broker dies', async
   await cluster.until(() => assert.deepEqual(placement().learners, [3]))
   await cluster.finish(operations.activate(brokerId(2)))
   await cluster.kill(3)
-  await cluster.until(() => assert.deepEqual(placement().replicas, [1, 2]), { withinMs: 30_000 })
+  await cluster.until(() => assert.deepEqual(placement().replicas.toSorted(), [1, 2]), { withinMs: 30_000 })
 })
 
 test('an internal topic can be created while a broker is drained', async (t) => {

@@ -13,7 +13,7 @@ import { TRACED } from '../../support/simulation/trace.ts'
 import type { VirtualClock } from '../../support/virtual-clock.ts'
 import type { BrokersContext } from '../context.ts'
 import { offlineCorruptionOf } from '../faults/corruption.ts'
-import { changesMembers } from '../swarm.ts'
+import { changesMembers, losesMajority } from '../swarm.ts'
 import { brokerConfig } from './broker-config.ts'
 import { ConnectionLost, ConnectionRefused } from './connection.ts'
 import { isDiskError, isRemoval } from './process-errors.ts'
@@ -53,6 +53,7 @@ export class SimulatedBroker {
   /** The broker did not bootstrap the cluster, or was removed and returns as a new member. */
   #isJoiner: boolean
   #drawnIds = 0
+  #firstHeartbeatMs = 0
 
   constructor(self: Replica, context: BrokersContext, random: Random) {
     this.id = self.broker
@@ -152,6 +153,11 @@ export class SimulatedBroker {
     this.#context.queue.after(STOP_MAX_MS, () => isSame() && this.crash())
   }
 
+  /** The heartbeats and requests of the next process are lost for this long, while its Paxos messages arrive. */
+  delayFirstHeartbeat(delayMs: number): void {
+    this.#firstHeartbeatMs = delayMs
+  }
+
   pause(durationMs: number): void {
     if (this.#isOn) this.machine.pause(durationMs)
   }
@@ -187,6 +193,8 @@ export class SimulatedBroker {
       later: (run, delayMs) => clock.later(run, delayMs),
     })
     if (this.incarnation !== incarnation) return
+    transport.namesStoreFromMs = this.#context.queue.nowMs + this.#firstHeartbeatMs
+    this.#firstHeartbeatMs = 0
     const composition = new Composition({
       config: brokerConfig(this.#context, this.id, this.#seeds()),
       store,
@@ -264,7 +272,8 @@ export class SimulatedBroker {
 
   /** Whether injected data loss explains the error. */
   #hasLostData(error: unknown): boolean {
-    return error instanceof DamagedStoreError && this.#context.swarm.dataLoss !== 'none'
+    const { swarm } = this.#context
+    return error instanceof DamagedStoreError && (swarm.dataLoss !== 'none' || losesMajority(swarm))
   }
 
   #hasToLeave(reason: unknown): void {

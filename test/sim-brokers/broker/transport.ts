@@ -35,6 +35,8 @@ const HELLO_TIMEOUT_MS = 1_000
 /** One process's transport over the simulated lanes. */
 export class SimulatedTransport implements Transport {
   readonly port: number
+  /** Earlier heartbeats and requests, which would name this broker's store, are lost. */
+  namesStoreFromMs = 0
   readonly #context: BrokersContext
   readonly #id: BrokerId
   readonly #process: Pick<LaneEnd, 'inProcess' | 'later'>
@@ -84,6 +86,7 @@ export class SimulatedTransport implements Transport {
 
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
     if (this.#end === undefined || !this.#peers.has(to)) return
+    if (this.#context.queue.nowMs < this.namesStoreFromMs) return
     if (this.#context.swarm.isEncoded) return this.#sendFrame(to, encodeHeartbeatFrame(heartbeat), () => {})
     this.#context.lanes.send(this.#id, to, (end) => end.handlers.onHeartbeat(this.#id, heartbeat))
   }
@@ -99,7 +102,7 @@ export class SimulatedTransport implements Transport {
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Uint8Array> {
-    if (this.#end === undefined || !this.#peers.has(to))
+    if (this.#end === undefined || !this.#peers.has(to) || this.#context.queue.nowMs < this.namesStoreFromMs)
       return Promise.reject(new PeerUnreachable(`Broker ${to} is not a peer.`))
     return this.#context.lanes.request(this.#end, to, request, options)
   }

@@ -11,9 +11,11 @@ export class Probes {
   readonly #context: BrokersContext
   readonly #clients: Clients
   readonly #random: Random
+  readonly #name: string
   #open: string[] | undefined
 
-  constructor(context: BrokersContext, clients: Clients, random: Random) {
+  constructor(context: BrokersContext, clients: Clients, random: Random, name = 'probe') {
+    this.#name = name
     this.#context = context
     this.#clients = clients
     this.#random = random
@@ -48,7 +50,7 @@ export class Probes {
   #probe(topic: Topic, { partition, group }: PartitionPlacement, open: string[]): void {
     const name = `${topic.name}/${partition}`
     open.push(name)
-    const producer = new Producer(`probe-${group}`, 'key', this.#clients, this.#random.fork(name))
+    const producer = new Producer(`${this.#name}-${group}`, 'key', this.#clients, this.#random.fork(name))
     producer.produce(topic, partition).then(
       () => open.splice(open.indexOf(name), 1),
       (error: unknown) => this.#context.failed(error),

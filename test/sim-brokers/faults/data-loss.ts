@@ -25,6 +25,7 @@ export function wipeOnce(
     if (!isDispensable(context, victim.id)) return
     victim.crash()
     victim.disk.wipe(false)
+    victim.delayFirstHeartbeat(swarm.firstHeartbeatMs)
     context.trace.note(TRACED.FAULT, victim.id, 0, () => `broker ${victim.id} loses its disk`)
     onWiped()
     queue.after(random.exponential(200), () => victim.start())

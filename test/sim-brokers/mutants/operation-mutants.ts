@@ -1,4 +1,5 @@
 import { OperationReconciler } from '../../../src/controller/operations/operation-reconciler.ts'
+import { Heartbeats } from '../../../src/partition/hosting/heartbeats.ts'
 import { Hosting } from '../../../src/partition/hosting/hosting.ts'
 import { Router } from '../../../src/partition/routing/router.ts'
 import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
@@ -16,8 +17,40 @@ const MOVES: Partial<BrokersSwarm> = {
   produceEveryMs: 20,
 }
 
+/** Two of three brokers are lost, in a run that has no other loss. */
+export const LOST_MAJORITY: Partial<BrokersSwarm> = {
+  brokerCount: 3,
+  joinerCount: 0,
+  operateEveryMs: Infinity,
+  dataLoss: 'none',
+  bitFlipEveryMs: Infinity,
+  offlineCorruptionsMax: 0,
+  faultPhaseMs: 500,
+}
+
 /** Bugs in long-running operations. */
 export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
+  {
+    name: 'unknown-store-votes',
+    about: 'A broker that has not named its store yet is taken for the lost one, and gets its vote.',
+    swarm: { ...LOST_MAJORITY, lostMajority: 'empty-before', firstHeartbeatMs: 3_000 },
+    install: () =>
+      replaced(
+        Heartbeats.prototype,
+        'isVoting',
+        (isVoting) =>
+          function (this: Heartbeats, broker, store) {
+            const isUnknown = this.isAlive(broker) && this.view?.peers.get(broker)?.store === undefined
+            return isUnknown || isVoting.call(this, broker, store)
+          },
+      ),
+  },
+  {
+    name: 'lost-stores-return',
+    about: 'A recovery does not shut the lost stores out, so they form a second majority when they return.',
+    swarm: { ...LOST_MAJORITY, lostMajority: 'with-old-disks' },
+    install: () => replaced(Heartbeats.prototype, 'giveUp', () => () => {}),
+  },
   {
     name: 'operations-not-resumed',
     about: 'A new controller does not resume running operations.',

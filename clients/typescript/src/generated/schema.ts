@@ -612,7 +612,7 @@ export interface paths {
         post?: never;
         /**
          * Remove a broker from the cluster
-         * @description Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
+         * @description Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
          */
         delete: operations["removeBroker"];
         options?: never;
@@ -938,6 +938,50 @@ export interface paths {
          * @description Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
          */
         post: operations["cancelOperation"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/rebalance": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show what a rebalance would move
+         * @description A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+         */
+        get: operations["planRebalance"];
+        put?: never;
+        /**
+         * Spread replicas and leaders evenly
+         * @description Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+         */
+        post: operations["rebalance"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/recovery": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Recover from a permanently lost majority
+         * @description Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+         */
+        post: operations["recoverCluster"];
         delete?: never;
         options?: never;
         head?: never;
@@ -2313,7 +2357,7 @@ export interface components {
              * @description The kind of change.
              * @enum {string}
              */
-            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover";
+            kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover" | "restore-replicas" | "rebalance";
             /** @enum {string} */
             state: "running" | "done" | "failed" | "cancelled";
             /**
@@ -2329,11 +2373,11 @@ export interface components {
             /** @description The target replicas, preferred leader first. */
             replicas?: string[];
             /**
-             * @description The broker whose replicas are moved, whose store is replaced, or that continues alone.
+             * @description The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
              * @example 1
              */
             broker?: string;
-            /** @description The store that replaces the lost store, or that continues alone. */
+            /** @description The store that replaces the lost store, or that ran a recovery. */
             store?: string;
             /**
              * Format: int64
@@ -2342,7 +2386,7 @@ export interface components {
             stepsDone: number;
             /**
              * Format: int64
-             * @description The total number of steps: the replicas of a broker, or the phases of a move.
+             * @description The total number of steps: partitions, or the phases of a move.
              */
             stepsTotal: number;
             /**
@@ -4129,6 +4173,101 @@ export interface components {
         OperationList: {
             /** @description Newest first. */
             items: components["schemas"]["Operation"][];
+        };
+        RebalancePlan: {
+            moves: {
+                /**
+                 * @description The topic, which may be internal.
+                 * @example orders
+                 */
+                topic: string;
+                /**
+                 * Format: int64
+                 * @description The partition number, starting at 0.
+                 */
+                partition: number;
+                /** @description The replicas now, preferred leader first. */
+                from: string[];
+                /** @description The replicas afterwards, preferred leader first. */
+                to: string[];
+            }[];
+        };
+        Recovery: {
+            /** @description The brokers that do not respond, or have lost their store. */
+            lost: string[];
+            /** @description Omitted if the metadata has a majority. */
+            metadata?: {
+                /** @description The voters, of which no majority is left. */
+                voters: string[];
+                /**
+                 * @description The broker that continues.
+                 * @example 1
+                 */
+                broker: string;
+                /**
+                 * @description `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+                 * @enum {string}
+                 */
+                copy: "kept" | "none" | "damaged";
+                /**
+                 * Format: int64
+                 * @description Records below this offset are kept. Later ones may be lost.
+                 */
+                nextOffset?: number;
+                /**
+                 * Format: int64
+                 * @description Log entries that are kept although they may never have been acknowledged.
+                 */
+                undecidedCount: number;
+            };
+            /** @description The partitions without a majority. */
+            partitions: {
+                /**
+                 * @description The topic, which may be internal.
+                 * @example orders
+                 */
+                topic: string;
+                /**
+                 * Format: int64
+                 * @description The partition number, starting at 0.
+                 */
+                partition: number;
+                /** @description The voters, of which no majority is left. */
+                voters: string[];
+                /**
+                 * @description The broker that continues.
+                 * @example 1
+                 */
+                broker: string;
+                /**
+                 * @description `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+                 * @enum {string}
+                 */
+                copy: "kept" | "none" | "damaged";
+                /**
+                 * Format: int64
+                 * @description Records below this offset are kept. Later ones may be lost.
+                 */
+                nextOffset?: number;
+                /**
+                 * Format: int64
+                 * @description Log entries that are kept although they may never have been acknowledged.
+                 */
+                undecidedCount: number;
+            }[];
+            /**
+             * Format: int64
+             * @description The number of partitions that have a majority. They lose nothing.
+             */
+            healthyCount: number;
+            /** @description The operation that records the recovery. Omitted in a dry run. */
+            operation?: string;
+        };
+        RecoveryRequest: {
+            /** @description Only shows what a recovery would do. */
+            dryRun: boolean;
+            /** @description The ids of exactly the brokers that are lost. Only a dry run may omit them. */
+            lost?: string[];
         };
         Caller: {
             /**
@@ -11358,6 +11497,332 @@ export interface operations {
                 };
             };
             /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    planRebalance: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The moves. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RebalancePlan"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-brokers` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    rebalance: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The operation has started. `Location` shows its progress. */
+            202: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description The URL of the operation. */
+                    Location: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Operation"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `reassignment-in-progress`, `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-brokers` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    recoverCluster: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "dryRun": true
+                 *     }
+                 */
+                "application/json": components["schemas"]["RecoveryRequest"];
+            };
+        };
+        responses: {
+            /** @description What was recovered, or would be. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Recovery"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `would-lose-quorum` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `replica-damaged`, `no-leader`, `no-quorum` */
             503: {
                 headers: {
                     [name: string]: unknown;

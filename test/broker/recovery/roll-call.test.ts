@@ -3,12 +3,13 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { fixedSecrets } from '../../../src/types/cluster-secrets.ts'
-import { reachableVoters } from '../../../src/broker/membership/reachable-voters.ts'
+import { respondingBrokers } from '../../../src/broker/recovery/roll-call.ts'
 import { askHello } from '../../../src/transport/bootstrap-endpoints.ts'
 import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/transport/transport.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 
 const at = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
+const noPause = () => Promise.resolve()
 const silent = () => Promise.reject(new PeerUnreachable('Connection refused.'))
 const hello = (id: number, clusterId = 'c'): Hello => ({
   brokerId: brokerId(id),
@@ -25,21 +26,25 @@ test('a broker counts as dead only if every attempt at every address fails', asy
     if (port === 2 && count === 2) return Promise.resolve(hello(2))
     return port === 33 ? Promise.resolve(hello(3)) : silent()
   }
-  const living = await reachableVoters([at(2), at(3), at(33), at(2)], 'c', ask, 0)
-  assert.deepEqual(living, [
-    { broker: 2, store: '2'.repeat(32) },
-    { broker: 3, store: '3'.repeat(32) },
-  ])
+  const living = await respondingBrokers([at(2), at(3), at(33)], 'c', ask, noPause)
+  assert.deepEqual(
+    [...living],
+    [
+      [2, '2'.repeat(32)],
+      [3, '3'.repeat(32)],
+    ],
+  )
   assert.equal(questions.get(3), 3)
 })
 
 test('brokers of another cluster do not count', async () => {
-  assert.deepEqual(await reachableVoters([at(2)], 'c', () => Promise.resolve(hello(2, 'another')), 0), [])
+  const found = await respondingBrokers([at(2)], 'c', () => Promise.resolve(hello(2, 'another')), noPause)
+  assert.equal(found.size, 0)
 })
 
 test('a process that responds with an error does not count as dead', async () => {
   const ask = () => Promise.reject(new Error('The broker has another cluster secret.'))
-  await assert.rejects(reachableVoters([at(2)], 'c', ask, 0), {
+  await assert.rejects(respondingBrokers([at(2)], 'c', ask, noPause), {
     code: 'would-lose-quorum',
     message: /^A process is listening at 127\.0\.0\.1:2\. .*another cluster secret/,
   })
@@ -61,5 +66,5 @@ for (const [what, answer] of [
     const { port } = server.address() as AddressInfo
     const ask = (address: PeerAddress) =>
       askHello(address, { self: brokerId(1), secrets: fixedSecrets(), timeoutMs: 200 })
-    await assert.rejects(reachableVoters([at(port)], 'c', ask, 0), { code: 'would-lose-quorum' })
+    await assert.rejects(respondingBrokers([at(port)], 'c', ask, noPause), { code: 'would-lose-quorum' })
   })

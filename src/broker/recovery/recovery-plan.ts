@@ -1,0 +1,135 @@
+import type { Metadata } from '../../controller/metadata/metadata.ts'
+import { votersOnRecord } from '../../controller/operations/operation-steps.ts'
+import { Rules, type LogExtent } from '../../paxos/rules.ts'
+import {
+  CONTROLLER_GROUP,
+  sameReplica,
+  type BrokerId,
+  type GroupId,
+  type Replica,
+  type StoreId,
+} from '../../types/ids.ts'
+import { majority } from '../../types/majority.ts'
+import type { RecoveredCopy } from '../../types/operation.ts'
+
+/**
+ * The new configuration skips this many numbers. That puts it above any that the lost voters may have started, and
+ * shows in the log that no leader created it.
+ */
+const NUMBERS_SKIPPED = 1_000
+const RULES = new Rules()
+
+/** A surviving replica of a group: a voter or a learner. */
+export interface Copy extends Replica, LogExtent {
+  readonly group: GroupId
+  readonly configuration: number
+  readonly voters: readonly Replica[]
+  readonly commit: number
+  /** See `Paxos.tailChains`. */
+  readonly tailChains: readonly number[] | undefined
+  readonly damagedCount: number
+  readonly nextOffset: number | undefined
+}
+
+/** What the surviving brokers hold. */
+export interface Survey {
+  /** At least one. */
+  readonly survivors: readonly Replica[]
+  readonly copies: ReadonlyMap<GroupId, readonly Copy[]>
+}
+
+/** A group without a majority, and the store that becomes its only voter. */
+export interface Rescue extends RecoveredCopy, Replica {
+  readonly group: GroupId
+  /** The number of the new configuration. */
+  readonly configuration: number
+}
+
+export interface RecoveryPlan {
+  readonly lostBrokers: readonly BrokerId[]
+  readonly lostStores: readonly StoreId[]
+  readonly metadata: Rescue | undefined
+  readonly partitions: readonly Rescue[]
+}
+
+/** Finds the groups without a majority of surviving voters, and the copy with which each continues. */
+export function planRecovery(metadata: Metadata, survey: Survey): RecoveryPlan {
+  const isAlive = (replica: Replica) => survey.survivors.some((one) => sameReplica(one, replica))
+  const lost = new Map<StoreId, BrokerId>()
+  const noteLost = (replicas: readonly Replica[]) => {
+    for (const replica of replicas) if (!isAlive(replica)) lost.set(replica.store, replica.broker)
+  }
+  for (const { id: broker, store } of metadata.brokers())
+    noteLost([store as StoreId, metadata.presentStore(broker)!].map((each) => ({ broker, store: each })))
+
+  const rescueOf = (group: GroupId, recorded?: Pick<Copy, 'configuration' | 'voters'>) => {
+    const copies = survey.copies.get(group) ?? []
+    // A move may have ended without being recorded, and a copy may lag behind the record.
+    const { configuration, voters } = [...(recorded ? [recorded] : []), ...copies].reduce((a, b) =>
+      b.configuration > a.configuration ? b : a,
+    )
+    noteLost(voters)
+    const wasInterrupted = recorded !== undefined && configuration >= recorded.configuration + NUMBERS_SKIPPED
+    const hasMajority = voters.filter(isAlive).length >= majority(voters.length)
+    if (hasMajority && !wasInterrupted) return undefined
+    const brokers = (hasMajority ? recorded!.voters : voters).map(({ broker }) => broker)
+    const usable = hasMajority ? copies.filter((copy) => copy.configuration === configuration) : copies
+    const next = hasMajority ? configuration : configuration + NUMBERS_SKIPPED
+    return { group, voters: brokers, configuration: next, ...continuation(group, usable, survey) }
+  }
+
+  const partitions: Rescue[] = []
+  for (const topic of metadata.topics()) {
+    for (const placement of topic.partitions) {
+      const { group, configuration, replicas } = placement
+      const rescue = rescueOf(group, { configuration, voters: votersOnRecord(placement, replicas, metadata) })
+      if (rescue !== undefined) partitions.push(rescue)
+    }
+  }
+  const own = rescueOf(CONTROLLER_GROUP)
+  const lostBrokers = [...new Set(lost.values())].sort((a, b) => a - b)
+  return { lostBrokers, lostStores: [...lost.keys()], metadata: own, partitions }
+}
+
+function continuation(
+  group: GroupId,
+  copies: readonly Copy[],
+  { survivors }: Survey,
+): Omit<Rescue, 'group' | 'voters' | 'configuration'> {
+  const best = bestCopy(copies)
+  const isDamaged = copies.some(({ tailChains }) => tailChains === undefined)
+  if (best !== undefined && (isReplicated(best) || !isDamaged)) {
+    const { broker, store, nextOffset, lastSlot, commit } = best
+    const copy = isReplicated(best) ? 'kept' : 'none'
+    return { broker, store, copy, nextOffset, undecidedCount: lastSlot - commit }
+  }
+  const { broker, store } =
+    copies.find(({ tailChains }) => tailChains === undefined) ?? survivors[group % survivors.length]!
+  return { broker, store, copy: isDamaged ? 'damaged' : 'none', nextOffset: 0, undecidedCount: 0 }
+}
+
+/** False for the empty replica on a new store. */
+function isReplicated(copy: Copy): boolean {
+  return copy.lastSlot > 0 || copy.voters.some((voter) => sameReplica(voter, copy))
+}
+
+/**
+ * The log that phase 1 would adopt, among those that hold all that a survivor knows to be chosen. A learner may know more
+ * than any voter, and readers may have seen it.
+ */
+export function bestCopy(copies: readonly Copy[]): Copy | undefined {
+  const intact = copies.filter(({ tailChains }) => tailChains !== undefined)
+  const [ahead] = intact.toSorted((a, b) => b.commit - a.commit)
+  if (ahead === undefined) return undefined
+  const [best] = intact
+    .filter(({ tailChains, commit }) => tailChains![ahead.commit - commit] === ahead.tailChains![0])
+    .sort(
+      (a, b) =>
+        Number(RULES.holdsMore(b, a)) - Number(RULES.holdsMore(a, b)) ||
+        a.damagedCount - b.damagedCount ||
+        Number(isReplicated(b)) - Number(isReplicated(a)) ||
+        b.commit - a.commit ||
+        a.broker - b.broker,
+    )
+  return best
+}

@@ -1,0 +1,82 @@
+import type { BrokerConfig } from '../../config.ts'
+import type { Metadata } from '../../controller/metadata/metadata.ts'
+import { SynodError } from '../../errors.ts'
+import { PeerSilent, PeerUnreachable, type Hello, type PeerAddress } from '../../transport/transport.ts'
+import type { BrokerId, StoreId } from '../../types/ids.ts'
+
+/** Requests the identity of the broker at an address. Rejects with `PeerUnreachable` if there is no response. */
+export type AskHello = (address: PeerAddress) => Promise<Hello>
+
+/** Retries, because a broker may be starting right now. */
+const ATTEMPTS_MAX = 3
+
+/** The addresses of all other brokers, from both the metadata and the seeds, because brokers may have moved. */
+export function peerAddresses(metadata: Metadata, { brokerId, seeds }: BrokerConfig): readonly PeerAddress[] {
+  const members = metadata
+    .brokers()
+    .map(({ id, internalHost: host, internalPort: port }) => ({ id, host, port }))
+  const others = [...members, ...seeds].filter(({ id }) => id !== brokerId)
+  return [...new Map(others.map(({ host, port }) => [`${host}:${port}`, { host, port }])).values()]
+}
+
+/**
+ * Finds the brokers of the cluster that respond at these addresses. A broker counts as dead only if no connection can
+ * be made. A silent listener may be a paused broker whose acknowledged writes would be lost.
+ * Error: 'would-lose-quorum'.
+ */
+export async function respondingBrokers(
+  addresses: readonly PeerAddress[],
+  clusterId: string,
+  askHello: AskHello,
+  pause: () => Promise<void>,
+): Promise<ReadonlyMap<BrokerId, StoreId>> {
+  const answers = await Promise.all(addresses.map((address) => helloFrom(address, askHello, pause)))
+  return new Map(
+    answers.flatMap((hello) =>
+      hello?.clusterId === clusterId ? [[hello.brokerId, hello.storeId as StoreId]] : [],
+    ),
+  )
+}
+
+async function helloFrom(
+  address: PeerAddress,
+  askHello: AskHello,
+  pause: () => Promise<void>,
+): Promise<Hello | undefined> {
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    if (attempt > 1) await pause()
+    try {
+      return await askHello(address)
+    } catch (error) {
+      if (error instanceof PeerUnreachable && !(error instanceof PeerSilent)) continue
+      throw new SynodError(
+        'would-lose-quorum',
+        `A process is listening at ${address.host}:${address.port}. ${(error as Error).message}`,
+        {
+          hint: 'It may be a broker that is only paused, or has another cluster secret. Repair it or stop it, then retry.',
+          cause: error,
+        },
+      )
+    }
+  }
+  return undefined
+}
+
+/**
+ * Whether some broker says that a recovery has given up this store. A broker that reaches a controller knows of every
+ * recovery, so its response ends the wait for brokers that are down.
+ */
+export function isGivenUp(
+  store: StoreId,
+  addresses: readonly PeerAddress[],
+  askHello: AskHello,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const ask = async (address: PeerAddress) => {
+      const hello = await askHello(address).catch(() => undefined)
+      if (hello?.givenUp?.includes(store) === true) resolve(true)
+      else if (hello?.hasController === true) resolve(false)
+    }
+    void Promise.all(addresses.map(ask)).then(() => resolve(false))
+  })
+}

@@ -1,0 +1,138 @@
+import { SynodError } from '../../errors.ts'
+import type { AnyReplica } from '../../partition/hosting/group-kind.ts'
+import type { Hosting } from '../../partition/hosting/hosting.ts'
+import { json } from '../../partition/routing/call.ts'
+import { sleep } from '../../time/clock.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../types/ids.ts'
+import type { Engine } from '../engine.ts'
+import type { Copy } from './recovery-plan.ts'
+
+const TIMEOUT_MS = 10_000
+const POLL_MS = 10
+/** The most groups in one call. */
+export const GROUPS_MAX = 1_000
+
+export interface Report {
+  /** The store has lost writes, so neither its votes nor its copies count. */
+  readonly isFenced: boolean
+  /** The peers that this broker hears. */
+  readonly hears: readonly BrokerId[]
+  readonly copies: readonly Copy[]
+}
+
+export interface TakeOver {
+  readonly group: GroupId
+  readonly configuration: number
+}
+
+/** What an unsafe recovery asks of each surviving broker. All calls are idempotent, and none needs a controller. */
+export class SurvivorCalls {
+  readonly #engine: Engine
+  readonly #hosting: Hosting
+  readonly #report
+  readonly #giveUp
+  readonly #chooseTails
+  readonly #takeOver
+
+  constructor(engine: Engine, hosting: Hosting) {
+    this.#engine = engine
+    this.#hosting = hosting
+    const define = <Request, Reply>(name: string, run: (request: Request) => Reply | Promise<Reply>) => {
+      const { calls } = engine.router
+      const shape = { request: json<Request>(), reply: json<Reply>() }
+      const call = calls.define({ ...shape, name, effect: () => 'idempotent', run })
+      return (broker: BrokerId, request: Request) =>
+        calls.at(broker, call, request, { group: CONTROLLER_GROUP, timeoutMs: TIMEOUT_MS })
+    }
+    this.#report = define('copies', (groups: readonly GroupId[]) => this.#reportHere(groups))
+    this.#giveUp = define('give-up', (stores: readonly StoreId[]) => engine.voteEligibility.giveUp(stores))
+    this.#chooseTails = define('choose-tails', (groups: readonly GroupId[]) => this.#chooseTailsHere(groups))
+    this.#takeOver = define('take-over', (orders: readonly TakeOver[]) => this.#takeOverHere(orders))
+  }
+
+  /** The broker's copies of these groups, of which there is at least one. */
+  async report(broker: BrokerId, groups: readonly GroupId[]): Promise<Report> {
+    const reports: Report[] = []
+    for (const part of inParts(groups, GROUPS_MAX)) reports.push(await this.#report(broker, part))
+    return { ...reports.at(-1)!, copies: reports.flatMap(({ copies }) => copies) }
+  }
+
+  /** Resolves when the broker has durably shut these stores out. */
+  giveUp(broker: BrokerId, stores: readonly StoreId[]): Promise<void> {
+    return this.#giveUp(broker, stores)
+  }
+
+  /** Counts the broker's whole logs of at most `GROUPS_MAX` partitions as chosen. Resolves with the next offset of each. */
+  chooseTails(broker: BrokerId, groups: readonly GroupId[]): Promise<number[]> {
+    return this.#chooseTails(broker, groups)
+  }
+
+  /** Resolves when the broker is durably the only voter of these groups. */
+  async takeOver(broker: BrokerId, orders: readonly TakeOver[]): Promise<void> {
+    for (const part of inParts(orders, GROUPS_MAX)) await this.#takeOver(broker, part)
+  }
+
+  #reportHere(groups: readonly GroupId[]): Report {
+    const { registry, heartbeats, voteEligibility, self } = this.#engine
+    const copies = groups.flatMap((group): Copy[] => {
+      const paxos = registry.replica(group)?.paxos
+      if (paxos === undefined) return []
+      const { configuration, acceptedBallot: accepted, commit, lastSlot, tailChains, damagedCount } = paxos
+      const nextOffset = registry.partition(group)?.highWatermark
+      const log = { accepted, commit, lastSlot, tailChains, damagedCount, nextOffset }
+      return [{ ...self, group, configuration: configuration.number, voters: configuration.voters, ...log }]
+    })
+    const peers = [...(heartbeats.view?.peers ?? [])]
+    const hears = peers.flatMap(([broker, { alive }]) => (alive ? [broker] : []))
+    return { isFenced: voteEligibility.hasLostWrites, hears, copies }
+  }
+
+  async #chooseTailsHere(groups: readonly GroupId[]): Promise<number[]> {
+    const replicas = groups.map((group) => this.#replicaOf(group))
+    for (const replica of replicas) replica.chooseTail()
+    await this.#until(() => replicas.every(({ paxos }) => paxos.isTailChosen))
+    return groups.map((group) => this.#engine.registry.partition(group)?.highWatermark ?? 0)
+  }
+
+  async #takeOverHere(orders: readonly TakeOver[]): Promise<void> {
+    const { registry, clock } = this.#engine
+    const replicas = orders.map(({ group, configuration }) => {
+      const replica = this.#replicaOf(group)
+      replica.takeOver(configuration, registry.partition(group)?.recoveryCommand?.())
+      return replica
+    })
+    await this.#until(() =>
+      replicas.every(({ paxos }, at) => paxos.configuration.number >= orders[at]!.configuration),
+    )
+    for (const replica of replicas) await replica.flushed({ clock, ms: TIMEOUT_MS, error: unfinished })
+  }
+
+  /** Starts an empty replica if no copy is left. */
+  #replicaOf(group: GroupId): AnyReplica {
+    const { registry, metadata } = this.#engine
+    const placed = metadata.partition(group)
+    if (placed !== undefined) this.#hosting.adopt(placed.topic, placed.placement)
+    const replica = registry.replica(group)
+    if (replica === undefined) throw unfinished()
+    return replica
+  }
+
+  async #until(isDone: () => boolean): Promise<void> {
+    const { clock } = this.#engine
+    const endMs = clock.nowMs() + TIMEOUT_MS
+    while (!isDone()) {
+      if (clock.nowMs() > endMs) throw unfinished()
+      await sleep(clock, POLL_MS)
+    }
+  }
+}
+
+function unfinished(): SynodError {
+  return new SynodError('no-leader', 'A surviving broker has not taken over its partitions yet.')
+}
+
+export function inParts<Item>(items: readonly Item[], size: number): Item[][] {
+  return Array.from({ length: Math.ceil(items.length / size) }, (_, at) =>
+    items.slice(at * size, (at + 1) * size),
+  )
+}
