@@ -18,6 +18,7 @@ import { isGivenUp, peerAddresses } from './recovery/roll-call.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
 import { gatewayPorts, startupPhase } from './gateway-ports.ts'
+import { writeObstacle } from './membership/missing-quorum.ts'
 import { Registration } from './membership/registration.ts'
 import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
 import { HealthReports } from './monitors/health-reports.ts'
@@ -268,8 +269,16 @@ export class Composition {
       ready: reason === undefined,
       started: isStarted,
       reason,
+      writeObstacle: reason ?? this.#writeObstacle(),
       clockWarning: this.#monitors.clock.warning,
     }
+  }
+
+  /** Only for a broker that is ready. */
+  #writeObstacle(): string | undefined {
+    const { self, heartbeats } = this.engine
+    const { configuration } = this.#control!.group.replica.paxos
+    return writeObstacle({ self: self.broker, configuration, view: heartbeats.view })
   }
 
   #whyNotReady(): string | undefined {

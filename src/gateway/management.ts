@@ -93,7 +93,7 @@ export class ManagementServer {
       })
       return send(status, 'application/json', JSON.stringify(body))
     }
-    const detail = 'The management port serves only GET /livez, /readyz, /startupz and /metrics.'
+    const detail = 'The management port serves only GET /livez, /readyz, /writez, /startupz and /metrics.'
     reject(404, 'Not found', detail, 'The API is on the public port.')
   }
 }

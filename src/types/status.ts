@@ -30,6 +30,8 @@ export interface Health {
   readonly started: boolean
   readonly clockWarning?: string | undefined
   readonly reason: string | undefined
+  /** Why a record that is sent to this broker would not be stored. Undefined if it would. */
+  readonly writeObstacle: string | undefined
 }
 
 export interface PaxosState {

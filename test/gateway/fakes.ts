@@ -83,6 +83,7 @@ export class FakeCluster implements ClusterView {
       ready: this.isReady,
       started: this.isReady,
       reason: this.isReady ? undefined : 'no controller was heard yet',
+      writeObstacle: this.isReady ? undefined : 'no majority is linked',
     }
   }
 }

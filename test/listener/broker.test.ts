@@ -141,7 +141,7 @@ test('a stream that fails for an HTTP/1.0 client ends with a reset, and the brok
 
 test('no public operation exists on the internal or the management port, and no internal one on the public port', async () => {
   const { paths } = parse(readFileSync('openapi/openapi.yaml', 'utf8')) as { paths: Record<string, object> }
-  const monitoring = ['/livez', '/readyz', '/startupz', '/metrics']
+  const monitoring = ['/livez', '/readyz', '/writez', '/startupz', '/metrics']
   for (const [template, operations] of Object.entries(paths)) {
     const path = template.replaceAll(/\{\w+\}/g, '1')
     for (const method of Object.keys(operations).map((name) => name.toUpperCase())) {

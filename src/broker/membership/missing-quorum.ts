@@ -39,6 +39,36 @@ export function missingQuorumReason({ self, configuration, leader, isVoter, view
   }
 }
 
+/**
+ * Why this broker cannot store records, judged by its links and by the disks at their ends. It does not ask for a
+ * controller: writes continue during its election, and a load balancer would drop all brokers at once.
+ */
+export function writeObstacle({
+  self,
+  configuration: { voters },
+  view,
+}: Pick<MetadataReplica, 'self' | 'configuration' | 'view'>): string | undefined {
+  if (view === undefined) return 'The broker has not checked its links to the other brokers yet.'
+  const unavailable = voters.flatMap(({ broker, store }) => {
+    const peer = view.peers.get(broker)
+    const isStalled = broker === self ? view.selfStalled : peer?.stalled === true
+    const unlinked = broker === self ? undefined : unavailableReason(self, store, peer)
+    const reason = unlinked ?? (isStalled ? 'has a stalled disk' : undefined)
+    return reason === undefined ? [] : [`broker ${broker} ${reason}`]
+  })
+  const needed = majority(voters.length)
+  if (voters.length - unavailable.length < needed) {
+    const ids = voters.map(({ broker }) => broker).join(', ')
+    return `This broker cannot store records: it needs ${needed} of the brokers ${ids}, but ${unavailable.join(', and ')}. Check these brokers and the network.`
+  }
+  // A full broker still votes, and forwards its writes to a leader that has room.
+  const hasRoom =
+    !view.selfFull || [...view.peers.values()].some((peer) => peer.links.has(self) && !peer.full)
+  return hasRoom
+    ? undefined
+    : 'This broker cannot store records: its disk is nearly full, and it reaches no broker that has room. Free some space, or delete topics.'
+}
+
 function unavailableReason(
   self: BrokerId,
   votingStore: string,

@@ -96,6 +96,14 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       'shutting down. It still passes without a majority, because reads continue.',
   }),
   probe({
+    path: '/writez',
+    operationId: 'getWritable',
+    summary: 'Check whether the broker can store records',
+    description:
+      'The probe for load balancers. It passes if the broker is ready, has working links to a majority whose ' +
+      'disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.',
+  }),
+  probe({
     path: '/startupz',
     operationId: 'getStarted',
     summary: 'Check whether the broker has started',

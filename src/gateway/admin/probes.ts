@@ -6,12 +6,14 @@ interface Verdict {
   readonly clockWarning?: string | undefined
 }
 
+const CLOSING: Verdict = { isOk: false, reason: 'the broker is shutting down' }
+
 const CHECKS = {
   '/livez': ({ live, reason }) => ({ isOk: live, reason }),
   '/readyz': ({ ready, reason, clockWarning }, isClosing) =>
-    isClosing
-      ? { isOk: false, reason: 'the broker is shutting down' }
-      : { isOk: ready, reason, clockWarning },
+    isClosing ? CLOSING : { isOk: ready, reason, clockWarning },
+  '/writez': ({ writeObstacle }, isClosing) =>
+    isClosing ? CLOSING : { isOk: writeObstacle === undefined, reason: writeObstacle },
   '/startupz': ({ started, reason }) => ({ isOk: started, reason }),
 } satisfies Record<string, (health: Health, isClosing: boolean) => Verdict>
 

@@ -185,11 +185,13 @@ test('the cluster and its brokers are shown', async (t) => {
 
 test('probes and metrics respond', async (t) => {
   const { api, ports } = await openGateway(t)
-  for (const path of ['/livez', '/readyz', '/startupz']) await api.get(path).expect({ status: 'ok' })
+  for (const path of ['/livez', '/readyz', '/writez', '/startupz'])
+    await api.get(path).expect({ status: 'ok' })
   const { id } = (await api.get('/v1/cluster')).body as { id: string }
   await api.get('/readyz').expect('Synod-Cluster', id)
   ports.cluster.isReady = false
   await api.get('/readyz').expect(503, { status: 'unavailable', reason: 'no controller was heard yet' })
+  await api.get('/writez').expect(503, { status: 'unavailable', reason: 'no majority is linked' })
   await api.get('/livez').expect(200)
   await api.get('/metrics').expect('synod_up 1\n')
 })

@@ -59,7 +59,7 @@ async function checkProxy(proxy: Proxy, brokerPorts: readonly string[], folder: 
     output.on('data', (data: Buffer) => (log += data.toString()))
   try {
     const url = `http://127.0.0.1:${port}`
-    await eventually(async () => assert.equal((await call(url, '/readyz')).status, 200), {
+    await eventually(async () => assert.equal((await call(url, '/writez')).status, 200), {
       timeoutMs: 30_000,
     })
     await checkLive(url, `${proxy.program}-live`)

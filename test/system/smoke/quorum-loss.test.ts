@@ -21,6 +21,10 @@ test('Refuses to write without a quorum, keeps reading, and heals by itself', as
     assert.ok(Number(refused.headers.get('retry-after')) >= 1, 'says when to try again')
     assert.equal(refused.body['sideEffects'], 'none')
   })
+  const probe = await call(first!.url, '/writez')
+  assert.equal(probe.status, 503)
+  assert.match(String(probe.body['reason']), /needs 2 of the brokers 1, 2, 3, but broker 2 is unreachable/)
+  assert.equal((await call(first!.url, '/readyz')).status, 200)
   const page = await call(first!.url, '/v1/topics/greetings/partitions/0/records')
   assert.equal(page.status, 200, 'what is committed can still be read')
   cluster.signal(second!.id, 'SIGCONT')
@@ -28,4 +32,5 @@ test('Refuses to write without a quorum, keeps reading, and heals by itself', as
   await within(20_000, async () =>
     assert.equal((await produce(first!.url, 'greetings', 'after')).status, 201),
   )
+  await eventually(async () => assert.equal((await call(first!.url, '/writez')).status, 200))
 })
