@@ -205,6 +205,7 @@ class Broker implements RunningBroker {
     const pools = () => [
       ...this.#gateway.pools,
       ...transport.pools,
+      ...engine.router.calls.shares.pools,
       engine.readAhead.loads.places,
       this.#management.connections,
       ...(this.#composition.control?.services.access.pools ?? []),

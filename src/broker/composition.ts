@@ -303,6 +303,7 @@ export class Composition {
         if (!heartbeats.mayBeGivenUp(from)) consistencyChecks.received(from, digest)
       },
       onRefused: (peer) => heartbeats.refused(peer),
+      onBlocked: (peer, isBlocked) => heartbeats.blocked(peer, isBlocked),
       onDuplicateBrokerId: (detail) => this.#refusedAsDuplicate(detail),
       onAddress: (peer, address) => {
         if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()

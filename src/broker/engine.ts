@@ -113,6 +113,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
   heartbeats.events.on('change', (view) => {
     const alive = [...view.peers].filter(([, peer]) => peer.alive).map(([broker]) => broker)
     logger.debug({ alive }, 'The view of the other brokers changed.')
+    router.calls.routes.update(view)
     router.linksChanged()
   })
 

@@ -77,7 +77,7 @@ export function buildServices(
       log: engine.logger,
       wallMs,
       clusterSecrets: () => engine.secrets.all(),
-      isAlive: (broker) => heartbeats.isAlive(broker),
+      isAlive: (broker) => router.calls.routes.reaches(broker),
       isLocal:
         isLoopback(config.public.host) && (config.publicUrl === undefined || isLoopbackUrl(config.publicUrl)),
       hasLostWrites: () => engine.voteEligibility.hasLostWrites,
@@ -94,7 +94,7 @@ export function buildServices(
       disk,
       wallMs,
       liveBrokers: () =>
-        metadata.brokers().flatMap(({ id }) => (id === self.broker || heartbeats.isAlive(id) ? [id] : [])),
+        metadata.brokers().flatMap(({ id }) => (router.calls.routes.reaches(id) ? [id] : [])),
       isInternal: (partition) => isInternalTopic(metadata.partition(partition)?.topic.name ?? ''),
     }),
     leaderships,

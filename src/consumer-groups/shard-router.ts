@@ -7,6 +7,7 @@ import type { Router } from '../partition/routing/router.ts'
 import type { Clock } from '../time/clock.ts'
 import { WorkQueue } from '../limits/work-queue.ts'
 import type { GroupRef } from '../types/consumer-groups.ts'
+import type { Holder } from '../types/holder.ts'
 import type { GroupId } from '../types/ids.ts'
 import type { PartitionPlacement } from '../types/topic.ts'
 import type { ConsumedTopics } from './consumed/consumed-topics.ts'
@@ -16,7 +17,7 @@ import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
 import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 
-/** For all shards together. It is well below the transport's limit, so forwarded produces always find room. */
+/** For all shards together. It is below a caller's share of a link, so that a burst of calls waits instead of failing. */
 const CALLS_MAX = 4_096
 /** For each shard. */
 const QUEUED_MAX = 20_000
@@ -95,7 +96,11 @@ export class ShardRouter {
     }
     const holder = { group: `${ref?.topic.name}/${ref?.name}`, caller: '', isAdmin: false }
     const error = () => overloaded('Too many calls are waiting for the coordinator of this group.')
-    return limit.run(holder, () => this.atShard(shard, call, request), { clock, ms: QUEUED_MS_MAX, error })
+    return limit.run(holder, () => this.atShard(shard, call, request, 0, ref?.holder), {
+      clock,
+      ms: QUEUED_MS_MAX,
+      error,
+    })
   }
 
   /** For calls whose number the caller bounds. `waitMs` is how long the call may wait at the coordinator. */
@@ -104,9 +109,10 @@ export class ShardRouter {
     call: Call<Request, Reply>,
     request: Request,
     waitMs = 0,
+    holder?: Holder,
   ): Promise<Reply> {
     try {
-      return await this.#parts.router.atLeader(shard, call, request, waitMs + COMMAND_TIMEOUT_MS)
+      return await this.#parts.router.atLeader(shard, call, request, waitMs + COMMAND_TIMEOUT_MS, { holder })
     } catch (cause) {
       // The router's own words are meant for producers.
       if (hasCode(cause, 'outcome-unknown')) {

@@ -47,8 +47,10 @@ export class ClusterStatus {
 
   /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
   controller(): BrokerId | undefined {
+    const { router } = this.#sources
     const { group, paxos } = this.#sources.group.replica
-    return this.#sources.router.reachesLeader(group) ? paxos.leader : undefined
+    if (!router.reachesLeader(group)) return undefined
+    return router.isCutOff(group) ? router.leaderOf(group) : paxos.leader
   }
 
   featureLevel(): number {

@@ -25,6 +25,8 @@ interface PeerState {
   heardAtMs: number
   /** Two connections in a row were refused with nothing received in between, so the process is gone. */
   isRefused: boolean
+  /** Heartbeats pass, but records do not. */
+  isBlocked: boolean
   /** The last heartbeat sent to the peer, the highest one that it acknowledged, and when it did so. */
   sentSequence: number
   /** By sequence, modulo `SENT_TIMES`. */
@@ -91,6 +93,7 @@ export class Detector {
         bootId: '',
         heardAtMs: -Infinity,
         isRefused: false,
+        isBlocked: false,
         sentSequence: 0,
         sentAtMs: [],
         acknowledged: 0,
@@ -174,6 +177,12 @@ export class Detector {
     if (state !== undefined) state.isRefused = true
   }
 
+  /** A blocked link counts as down at both ends: this broker stops acknowledging the peer's heartbeats. */
+  onBlocked(peer: BrokerId, isBlocked: boolean): void {
+    const state = this.#peers.get(peer)
+    if (state !== undefined) state.isBlocked = isBlocked
+  }
+
   /** When the peer's last message arrived (-Infinity if none has), and whether its process is known to be gone. */
   lastContact(peer: BrokerId): { readonly heardAtMs: number; readonly isRefused: boolean } {
     const { heardAtMs = -Infinity, isRefused = false } = this.#peers.get(peer) ?? {}
@@ -191,7 +200,7 @@ export class Detector {
     return {
       bootId: this.#bootId,
       sequence: state?.sentSequence ?? 0,
-      acknowledged: state?.receivedSequence ?? 0,
+      acknowledged: state?.isBlocked === false ? state.receivedSequence : 0,
       heard: [...this.#peers.keys()].filter((peer) => this.#isLinked(peer)),
       stalled: this.#isStalled,
       draining: this.#isDraining,
@@ -210,7 +219,7 @@ export class Detector {
   /** The peer's messages arrive, and it acknowledges this broker's heartbeats. */
   #isLinked(peer: BrokerId): boolean {
     const state = this.#peers.get(peer)
-    if (state === undefined || !this.#isAlive(state)) return false
+    if (state === undefined || state.isBlocked || !this.#isAlive(state)) return false
     const oldestMs = this.#nowMs - this.#tuning.heartbeatMs * LINK_HEARTBEATS
     const acknowledges = Math.max(state.acknowledgedAtMs, state.unansweredSinceMs) >= oldestMs
     return state.heardAtMs >= oldestMs && acknowledges

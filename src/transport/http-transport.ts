@@ -213,6 +213,7 @@ export class HttpTransport implements Transport {
         log: this.#log,
         onHeard: () => this.#handlers?.onHeard(broker),
         onRefused: () => this.#handlers?.onRefused(broker),
+        onBlocked: (isBlocked) => this.#handlers?.onBlocked?.(broker, isBlocked),
         onDuplicateBrokerId: (detail) => this.#handlers?.onDuplicateBrokerId(detail),
       })
       this.#links.set(broker, link)

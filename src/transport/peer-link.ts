@@ -27,11 +27,16 @@ export interface PeerLinkOptions {
   readonly log: QuietLog
   onHeard(): void
   onRefused(): void
+  onBlocked(isBlocked: boolean): void
   onDuplicateBrokerId(detail: string): void
 }
 
 /** One attempt in this many uses the fallback address. That still allows two consecutive refusals at the main one. */
 const FALLBACK_PERIOD = 4
+/** A lane is blocked once it has ended this often without opening in between, while `ctl` was open. */
+const BLOCKED_AFTER_ENDS = 3
+const BLOCKED_WARNING =
+  'A broker gets heartbeats, but a connection for records cannot be opened, so the link counts as down. Check the MTU and the firewalls between the two.'
 
 /**
  * The four lanes from this broker to one peer. `ctl` always reconnects. The others connect only while it is open, so an
@@ -46,6 +51,9 @@ export class PeerLink {
   /** Failed attempts to open `ctl`. A lost session does not count, so the next attempt uses the same address. */
   #failures = 0
   #isReached = false
+  /** How often each of the other lanes has ended since it was last opened. */
+  readonly #ends = new Map<LaneName, number>()
+  #isBlocked = false
   #controlHeardAtMs = 0
   #controlSentAtMs = 0
 
@@ -121,6 +129,8 @@ export class PeerLink {
 
   /** Closes the link permanently and rejects pending requests. Resolves when all sockets are closed. */
   async close(): Promise<void> {
+    this.#ends.clear()
+    this.#checkBlocked()
     await Promise.all(LANES.map((lane) => this.#lanes[lane].close()))
   }
 
@@ -144,6 +154,8 @@ export class PeerLink {
   }
 
   #onOpen(lane: LaneName): void {
+    this.#ends.delete(lane)
+    this.#checkBlocked()
     this.#refusals.interrupted()
     this.#options.log.ended(this.#topic())
     this.#options.log.ended(this.#topic('rejected'))
@@ -189,13 +201,27 @@ export class PeerLink {
     if (end.kind === 'malformed') counters.malformedFrames++
     this.#report(lane, end)
     if (lane === 'fwd') this.#requests.laneLost(`The connection to the broker was lost: ${end.detail}`)
-    if (lane !== 'ctl') return
+    if (lane !== 'ctl') {
+      if (this.#lanes.ctl.state === 'open') this.#ends.set(lane, (this.#ends.get(lane) ?? 0) + 1)
+      return this.#checkBlocked()
+    }
     if (!this.#isReached) this.#failures++
     this.#isReached = false
     for (const other of LANES) this.#lanes[other].dropQueued()
     if (end.kind === 'duplicate') this.#options.onDuplicateBrokerId(end.detail)
     if (end.kind !== 'refused') return this.#refusals.interrupted()
     if (this.#refusals.refused(performance.now())) this.#options.onRefused()
+  }
+
+  #checkBlocked(): void {
+    const isBlocked = [...this.#ends.values()].some((count) => count >= BLOCKED_AFTER_ENDS)
+    if (isBlocked === this.#isBlocked) return
+    this.#isBlocked = isBlocked
+    const { peer, log, onBlocked } = this.#options
+    const topic = `peer ${peer} blocked`
+    if (isBlocked) log.warnOnce(topic, BLOCKED_WARNING, { peer })
+    else log.ended(topic)
+    onBlocked(isBlocked)
   }
 
   #report(lane: LaneName, end: SessionEnd): void {

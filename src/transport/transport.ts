@@ -57,6 +57,8 @@ export interface TransportHandlers {
   onDigest(from: BrokerId, digest: Digest): void
   /** The peer's process is dead: it refused two connections in a row (docs/protocol.md#leader-election). */
   onRefused(peer: BrokerId): void
+  /** Heartbeats reach the peer, but another lane cannot be opened; or that has ended. */
+  onBlocked?(peer: BrokerId, isBlocked: boolean): void
   /** A peer rejected a lane because another process uses this broker's id. Called after each attempt. */
   onDuplicateBrokerId(detail: string): void
   /** A peer opened an authenticated lane and named the address at which it is reached. */

@@ -9,6 +9,7 @@ import type {
   RecordId,
 } from './group-status.ts'
 import type { CommittedBatch, StoredRecord } from './record.ts'
+import type { Holder } from './holder.ts'
 import type { Topic } from './topic.ts'
 
 export interface GroupRef {
@@ -16,6 +17,8 @@ export interface GroupRef {
   readonly name: string
   /** If given, a newer group with the same name counts as not found. */
   readonly id?: number | undefined
+  /** Whose share the call uses on its way to the coordinator. */
+  readonly holder?: Holder | undefined
 }
 
 /**

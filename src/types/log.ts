@@ -19,7 +19,13 @@ export interface Log {
    */
   read(request: ReadRequest): Promise<ReadResult>
   /** Converts a start position to an offset. Errors: 'no-leader', 'no-quorum', 'offset-out-of-range', 'replica-behind'. */
-  resolve(topic: Topic, partition: number, position: StartPosition, freshness?: Freshness): Promise<number>
+  resolve(
+    topic: Topic,
+    partition: number,
+    position: StartPosition,
+    freshness?: Freshness,
+    holder?: Holder,
+  ): Promise<number>
   /** The partition's leader as far as this broker knows. It is only a hint. */
   leaderOf(topic: Topic, partition: number): BrokerId | undefined
 }
@@ -40,6 +46,8 @@ export interface AppendRequest {
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined
   readonly acks: 'majority' | 'all'
+  /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
+  readonly holder?: Holder | undefined
 }
 
 export interface AppendReceipt {
@@ -71,6 +79,7 @@ export interface ReadRequest extends ReadBounds {
   readonly freshness?: Freshness | undefined
   /** The caller keeps reading, so this read need not include the records that this broker has just acknowledged. */
   readonly isFollowing?: boolean
+  readonly holder?: Holder | undefined
 }
 
 export interface ReadResult {

@@ -196,3 +196,28 @@ test('a peer that returns has no known store until its next heartbeat', () => {
   const peer = detector.view.peers.get(TWO)
   assert.deepEqual([peer?.alive, peer?.store], [true, undefined])
 })
+
+test('a link that passes only heartbeats is down at both ends, and its brokers stay alive', () => {
+  const beating = new Beating()
+  beating.run(1_000)
+  beating.at(1).onBlocked(TWO, true)
+  beating.run(1_000)
+  assert.deepEqual(
+    [beating.links(1, 2), beating.links(2, 1), beating.links(3, 1)],
+    [
+      [2, 3],
+      [1, 3],
+      [1, 3],
+    ],
+  )
+  assert.ok(beating.isAlive(1, 2) && beating.isAlive(2, 1))
+  beating.at(1).onBlocked(TWO, false)
+  beating.run(300)
+  assert.deepEqual(
+    [beating.links(1, 2), beating.links(2, 1)],
+    [
+      [1, 2, 3],
+      [1, 2, 3],
+    ],
+  )
+})

@@ -33,7 +33,7 @@ test(
   'the first seeds inject every kind of fault and absence, and store records',
   { skip: SKIPPED_WITH_FEW_SEEDS },
   () => {
-    const absences = ['down', 'isolated', 'stalled', 'paused']
+    const absences = ['down', 'isolated', 'stalled', 'paused', 'links']
     const outcomes = ['trim', 'retention', 'repair']
     for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
       assert.ok(injected.has(name), `No seed injected '${name}'.`)

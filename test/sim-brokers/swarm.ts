@@ -9,8 +9,8 @@ import {
   type SharedSwarm,
 } from '../support/simulation/swarm.ts'
 
-/** How a minority is kept unavailable while the majority must make progress. */
-export type Absence = 'none' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'
+/** How a minority is kept unavailable while the majority must make progress. With 'links', only links are down. */
+export type Absence = 'none' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full' | 'links'
 
 /** How two lost brokers return: with empty disks, before or after the recovery, or with their old disks. */
 export type LostMajority = 'none' | 'empty-before' | 'empty-after' | 'with-old-disks'
@@ -87,7 +87,7 @@ export function drawBrokersSwarm(random: Random): BrokersSwarm {
     ...drawStore(random),
     ...drawBrokerFaults(every),
     clockDrift: random.chance(0.5) ? 0.02 : 0,
-    absence: random.pick(['none', 'down', 'isolated', 'stalled', 'paused', 'full'] as const),
+    absence: random.pick(['links', 'down', 'isolated', 'stalled', 'paused', 'full'] as const),
     ...drawSettings(random),
     ...drawClients(random),
     trimEveryMs: every(0.4, 50, 500),

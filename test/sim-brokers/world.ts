@@ -13,6 +13,7 @@ import { Lanes } from './broker/lanes.ts'
 import { Clients } from './clients/clients.ts'
 import { Probes } from './clients/probes.ts'
 import type { BrokersContext } from './context.ts'
+import { breakLinks } from './faults/broken-links.ts'
 import { drawVictims, repairedCount, scrubUntilClean } from './faults/corruption.ts'
 import { loseData, wipeOnce } from './faults/data-loss.ts'
 import { FAULTS, STALL_MAX_MS } from './faults/faults.ts'
@@ -224,7 +225,7 @@ class World implements BrokersContext {
     const random = this.#random.fork('absence')
     const ids = [...brokers.keys()]
     const voters = votersOf(this, CONTROLLER_GROUP) ?? this.founders
-    const absentCount = swarm.absence === 'none' ? 0 : Math.floor((voters.length - 1) / 2)
+    const absentCount = ['none', 'links'].includes(swarm.absence) ? 0 : Math.floor((voters.length - 1) / 2)
     // The brokers with the intact copies must stay available.
     if (absentCount > 0) for (const victim of this.victims) this.absent.add(victim)
     while (this.absent.size < absentCount)
@@ -236,7 +237,11 @@ class World implements BrokersContext {
       if (this.absent.has(broker.id)) this.#keepAway(broker)
       else this.#heal(broker)
     }
-    if (this.absent.size === 0) return
+    // A damaged replica needs a link to an intact copy.
+    if (swarm.absence === 'links' && ids.length > 2 && this.victims.size === 0) {
+      await this.#runner.until(PROGRESS_MAX_MS, () => whyNotPlaced(this))
+      breakLinks(this, random)
+    } else if (this.absent.size === 0) return
     this.#injected.add(swarm.absence)
     // A broker checks its disk space only periodically.
     if (swarm.absence === 'full') await this.#runner.pass(FULL_NOTICED_MS)
@@ -247,6 +252,7 @@ class World implements BrokersContext {
   #keepAway(broker: SimulatedBroker): void {
     switch (this.swarm.absence) {
       case 'none':
+      case 'links':
         return
       case 'down':
         return broker.crash()

@@ -27,6 +27,7 @@ export class RecordingHandlers implements TransportHandlers {
   readonly digests: { readonly from: BrokerId; readonly digest: Digest }[] = []
   readonly refused: { readonly peer: BrokerId; readonly atMs: number }[] = []
   readonly heard: BrokerId[] = []
+  readonly blocked: boolean[] = []
   readonly bootstraps: ClusterBootstrap[] = []
   readonly typed: Received[] = []
   readonly twins: string[] = []
@@ -49,6 +50,10 @@ export class RecordingHandlers implements TransportHandlers {
 
   onRefused(peer: BrokerId): void {
     this.refused.push({ peer, atMs: performance.now() })
+  }
+
+  onBlocked(_peer: BrokerId, isBlocked: boolean): void {
+    this.blocked.push(isBlocked)
   }
 
   onDuplicateBrokerId(detail: string): void {

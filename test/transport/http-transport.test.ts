@@ -161,7 +161,7 @@ test('a message too large for a frame is counted, not sent', async (t) => {
 
 test('heartbeats pass while 100 MiB wait for a reader that does not read, and the queue keeps its limit', async (t) => {
   const { one, two } = await proxiedPair(t, (chunk, { firstLine, bytesBefore }) =>
-    firstLine.includes('lane=data') && bytesBefore > 2_000 ? undefined : chunk,
+    firstLine.includes('lane=data') && bytesBefore > 12_000 ? undefined : chunk,
   )
   const before = process.memoryUsage().arrayBuffers
   for (let at = 1; at <= 100; at++) {
@@ -375,6 +375,19 @@ test('a single half-open lane reconnects, and the others stay open', async (t) =
     { timeoutMs: 20_000 },
   )
   assert.equal(one.transport.counters().lanesLost, 1)
+})
+
+test('a link that passes heartbeats but no large packets is reported as blocked until it passes them', async (t) => {
+  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
+  let bytesMax = 1_400
+  const proxy = await tcpProxy(t, two.transport.port, (chunk) =>
+    chunk.length > bytesMax ? undefined : chunk,
+  )
+  one.transport.setPeers(peersAt([[2, proxy.port]]))
+  await eventually(() => assert.deepEqual(one.handlers.blocked, [true]), { timeoutMs: 20_000 })
+  assert.match(one.warnings.join(), /Check the MTU/)
+  bytesMax = Infinity
+  await eventually(() => assert.deepEqual(one.handlers.blocked, [true, false]), { timeoutMs: 20_000 })
 })
 
 test('an entry whose body fails its checksum is dropped and counted, and its lane stays', async (t) => {

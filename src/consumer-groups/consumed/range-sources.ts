@@ -47,7 +47,7 @@ export class RangeSources {
       run: (request, context) => this.#serve(request, context),
     })
     parts.heartbeats.events.on('change', () => {
-      for (const [abort, broker] of this.#pending) if (!this.#isAlive(broker)) abort.abort()
+      for (const [abort, broker] of this.#pending) if (!this.#reaches(broker)) abort.abort()
     })
   }
 
@@ -60,7 +60,7 @@ export class RangeSources {
     const { router } = this.#parts
     const local = this.local(placement.group)
     const keepsUp = local?.replica.paxos.isVoter === true && !local.isBeyondMaxLag
-    return keepsUp && router.reachesLeader(placement.group)
+    return keepsUp && router.reachesLeader(placement.group) && !router.isCutOff(placement.group)
       ? router.calls.self
       : this.freshest(placement, hint)
   }
@@ -69,8 +69,9 @@ export class RangeSources {
   freshest({ group, replicas }: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
     const { router } = this.#parts
     const others = replicas.filter((broker) => broker !== router.calls.self)
-    return [this.local(group)?.replica.paxos.leader, hint, ...others, router.calls.self].find(
-      (broker) => broker !== undefined && replicas.includes(broker) && this.#isAlive(broker),
+    const known = router.isCutOff(group) ? undefined : this.local(group)?.replica.paxos.leader
+    return [known, hint, ...others, router.calls.self].find(
+      (broker) => broker !== undefined && replicas.includes(broker) && this.#reaches(broker),
     )
   }
 
@@ -96,8 +97,8 @@ export class RangeSources {
     }
   }
 
-  #isAlive(broker: BrokerId): boolean {
-    return broker === this.#parts.router.calls.self || this.#parts.heartbeats.isAlive(broker)
+  #reaches(broker: BrokerId): boolean {
+    return this.#parts.router.calls.routes.reaches(broker)
   }
 
   async #serve(request: RangeRequest, { abort }: CallContext): Promise<(ReplicaRange | null)[]> {

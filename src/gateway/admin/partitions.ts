@@ -19,7 +19,7 @@ import { feedEndpoint } from '../feeds/feed-endpoint.ts'
 import { PAXOS_FEED, slotSchema } from '../feeds/paxos-feed.ts'
 import { findTarget } from '../follow/target.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
 import { paxosJson } from './to-json.ts'
 
@@ -67,7 +67,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { ports, path, search } = c.env
-      const { log } = ports
+      const log = logOf(c.env)
       const { at, linearizable } = c.req.valid('query')
       const { topic: topicName, partition: partitionText } = c.req.valid('param')
       const wanted = { topicName, partition: partitionText, from: at, fallback: 'latest' } as const

@@ -70,10 +70,21 @@ export async function awaitAny(
   // Each partition's read listens to this signal, and there can be a thousand.
   setMaxListeners(0, signal)
   const waits = [...positions].map(([partition, fromOffset]) =>
-    log.read({ topic, partition, fromOffset, recordsMax: 1, bytesMax: 1, waitMs: wait.waitMs, signal }).then(
-      () => undefined,
-      () => undefined,
-    ),
+    log
+      .read({
+        topic,
+        partition,
+        fromOffset,
+        recordsMax: 1,
+        bytesMax: 1,
+        waitMs: wait.waitMs,
+        signal,
+        isFollowing: true,
+      })
+      .then(
+        () => undefined,
+        () => undefined,
+      ),
   )
   await Promise.race(waits)
   over.abort()

@@ -41,7 +41,7 @@ export const { etagHeaders, ifMatch } = conditionalHeaders('group', 'Consuming d
 export async function groupRef(context: RequestContext): Promise<GroupRef> {
   const [topicName = '', name = ''] = context.params
   checkGroupName(name)
-  return { topic: await findTopic(context, topicName), name }
+  return { topic: await findTopic(context, topicName), name, holder: context.meter.holder }
 }
 
 export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision'>): string {

@@ -24,7 +24,7 @@ import {
 import { PAGE_BYTES, PageLines } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { wholeNumber, type Query } from '../server/request.ts'
 import { sendJson, reserveUntilSent } from '../server/response.ts'
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
@@ -134,7 +134,7 @@ async function listParked(
   const ref = await groupRef(context)
   const found = await context.ports.groups.parked(ref, { after, limit: limit + 1 })
   const page = new PageLines({ recordsMax: limit, bytesMax: PAGE_BYTES.default })
-  const read = recordReader(context.ports.log, ref.topic)
+  const read = recordReader(logOf(context), ref.topic)
   for (const parked of found) {
     if (page.isFull || response.destroyed) break
     const record = await read(parked)

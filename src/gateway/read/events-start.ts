@@ -4,7 +4,7 @@ import type { FreshnessOf } from '../follow/read-level.ts'
 import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
-import type { LookupContext } from '../server/context.ts'
+import { logOf, type LookupContext, type RequestContext } from '../server/context.ts'
 
 /** Why an event stream cannot continue at its cursor. */
 interface Reset {
@@ -21,7 +21,7 @@ export interface EventsStart {
   readonly reset?: Reset
 }
 
-interface StartParts extends LookupContext {
+interface StartParts extends LookupContext, Pick<RequestContext, 'meter'> {
   readonly timers: Timers
   readonly freshnessOf: FreshnessOf
 }
@@ -37,14 +37,14 @@ const RESTARTS = {
  * the earliest record. Errors: those of `findTarget` and `resolvePlan`.
  */
 export async function findEventsStart(parts: StartParts, request: TargetRequest): Promise<EventsStart> {
-  const { ports, timers, freshnessOf } = parts
+  const { timers, freshnessOf } = parts
   if (request.from?.startsWith(CURSOR_PREFIX) !== true) {
     const target = await findTarget(parts, request)
-    return { target, starts: await resolvePlan(ports.log, target, timers, freshnessOf) }
+    return { target, starts: await resolvePlan(logOf(parts), target, timers, freshnessOf) }
   }
   try {
     const target = await findTarget(parts, request)
-    const { starts, lostCount: lost } = await resolveCursor(ports.log, target, timers, freshnessOf)
+    const { starts, lostCount: lost } = await resolveCursor(logOf(parts), target, timers, freshnessOf)
     if (lost === 0) return { target, starts }
     const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream could read them.`
     return { target, starts, reset: { reason: 'offset-trimmed', lost, detail } }

@@ -8,7 +8,7 @@ import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import type { ReadTarget } from '../follow/target.ts'
 import { recordJson } from '../records/record-json.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { describeError } from '../server/error-report.ts'
 import { endWithRetry, EVENT_STREAM_HEADERS, problemEvent } from '../server/event-stream.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
@@ -68,7 +68,7 @@ async function follow(
     const { target, starts } = start
     const events = new Events(target, starts)
     response.write(firstEvent(start, events.cursor))
-    const follower = new TopicFollower(ports.log, target.topic, starts, {
+    const follower = new TopicFollower(logOf(context), target.topic, starts, {
       account: context.account,
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,

@@ -14,7 +14,7 @@ import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/p
 import { recordJson } from '../records/record-json.ts'
 import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
 import { admitAgain } from '../server/caller.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
@@ -45,7 +45,7 @@ export async function readPage(
   const offsetOf = async (position: StartPosition) =>
     position.kind === 'offset'
       ? position.offset
-      : context.ports.log.resolve(topic, partition, position, freshness)
+      : logOf(context).resolve(topic, partition, position, freshness)
   const fromOffset = await offsetOf(start)
   const end = endOf(query, topic, partition)
   const untilOffset = end === undefined ? Infinity : await offsetOf(end)
@@ -53,7 +53,7 @@ export async function readPage(
   const signal =
     longestWaitMs === 0 ? undefined : disconnectSignal(response, watchRequest(context, response, 'poll'))
   const read = (longestMs: number) =>
-    context.ports.log.read({
+    logOf(context).read({
       topic,
       partition,
       fromOffset,

@@ -7,7 +7,7 @@ import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import { cacheHeaders, isNotModified } from '../server/caching.ts'
 import { admitAgain } from '../server/caller.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { mayRunAsCode } from '../server/cors.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendResponse, reserveUntilSent } from '../server/response.ts'
@@ -27,7 +27,7 @@ export async function readRecord(
   if (redirected(response, context, { query, topic, partitions: [partition] })) return
   const freshness = freshnessOf(request, query)(partition)
   const bounds = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined, freshness }
-  const result = await context.ports.log.read({ topic, partition, fromOffset, ...bounds })
+  const result = await logOf(context).read({ topic, partition, fromOffset, ...bounds })
   admitAgain(context)
   const record = recordsFrom(result, fromOffset).next().value as StoredRecord | undefined
   if (record === undefined)

@@ -17,7 +17,7 @@ import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { admitAgain } from '../server/caller.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import type { Query } from '../server/request.ts'
@@ -31,7 +31,7 @@ export async function readTopic(
   context: RequestContext,
   { query }: { readonly query: Query },
 ): Promise<void> {
-  const { log } = context.ports
+  const log = logOf(context)
   const bounds = pageBounds(query)
   const waitMs = pageWaitMs(query)
   const target = await findTarget(context, {
@@ -74,12 +74,12 @@ function fromOf(query: Query): string | undefined {
 
 /** Resolves the start positions. Plain offsets are validated later, when their partition is read. */
 async function startOffsets(
-  { ports }: RequestContext,
+  context: RequestContext,
   { topic, plan }: ReadTarget,
   freshness: FreshnessOf,
 ): Promise<ReadonlyMap<number, number>> {
   const open = new Map([...plan].filter(([, { kind }]) => kind !== 'offset'))
-  const found = await resolvePlan(ports.log, { topic, plan: open }, SYSTEM_CLOCK, freshness)
+  const found = await resolvePlan(logOf(context), { topic, plan: open }, SYSTEM_CLOCK, freshness)
   return new Map(
     [...plan].map(([partition, position]) => [
       partition,
@@ -99,7 +99,7 @@ async function fill(
   let { firstPartition } = reads
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
-  for await (const read of readRoundRobin(context.ports.log, reads, room)) {
+  for await (const read of readRoundRobin(logOf(context), reads, room)) {
     const nextOffset = await encodeFairly(context.account, bytesOf(read.result) + PARTITION_BYTES, () =>
       take(page, topic.name, read),
     )

@@ -6,7 +6,7 @@ import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import type { RequestContext } from '../server/context.ts'
+import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import { choice } from '../server/request.ts'
@@ -25,7 +25,8 @@ export async function handleStream(
   context: RequestContext,
   { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
-  const { log, topics } = context.ports
+  const { topics } = context.ports
+  const log = logOf(context)
   const follows = choice(query, 'follow', ['true', 'false']) !== 'false'
   const target = await findTarget(context, {
     topicName: context.params[0] ?? '',

@@ -138,8 +138,9 @@ export function append(
         pass(value)
       }
     const { idempotency, expectedOffset, acks } = appendOptions
+    const { holder } = context.meter
     context.ports.log
-      .append({ topic, partition: part.partition, records, idempotency, expectedOffset, acks })
+      .append({ topic, partition: part.partition, records, idempotency, expectedOffset, acks, holder })
       .then(
         settle(resolve),
         settle((error: unknown) => reject(withPartition(error, part.partition))),

@@ -1,8 +1,9 @@
 import type { Principal } from '../../access/principal.ts'
 import type { Meter } from '../../limits/meter.ts'
 import type { UsageTable } from '../../limits/usage.ts'
+import type { Holder } from '../../types/holder.ts'
 import type { GatewayOptions } from '../options.ts'
-import type { Ports } from '../ports.ts'
+import type { Log, Ports } from '../ports.ts'
 import type { AccessRule } from './caller.ts'
 import type { ConnectionAccount } from './connection-account.ts'
 import type { Pools, Queues } from './pools.ts'
@@ -52,6 +53,24 @@ export interface RequestContext extends GatewayContext {
 
 /** What it takes to look a topic up on behalf of a caller. */
 export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host' | 'meter' | 'account'>
+
+/** The log on behalf of a caller, whose share it uses for calls to other brokers. */
+export function logOf({
+  ports: { log },
+  meter,
+}: {
+  readonly ports: Pick<Ports, 'log'>
+  readonly meter: { readonly holder?: Holder | undefined }
+}): Log {
+  const { holder } = meter
+  return {
+    append: (request) => log.append({ ...request, holder }),
+    read: (request) => log.read({ ...request, holder }),
+    resolve: (topic, partition, position, freshness) =>
+      log.resolve(topic, partition, position, freshness, holder),
+    leaderOf: (topic, partition) => log.leaderOf(topic, partition),
+  }
+}
 
 /** The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. */
 export function hintUrl({

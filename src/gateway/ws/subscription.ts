@@ -6,7 +6,7 @@ import { leaderAddress } from '../server/response.ts'
 import { GROUP_MODES } from '../../types/group-settings.ts'
 import { checkMemberName } from '../records/group-fields.ts'
 import type { Need } from '../server/caller.ts'
-import type { GatewayContext } from '../server/context.ts'
+import { logOf, type GatewayContext } from '../server/context.ts'
 import { TopicFollower } from '../follow/follow.ts'
 import type { FirstUseContext } from '../follow/group-lookup.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
@@ -98,7 +98,8 @@ export async function prepareSubscription(
     const target = await findGroupTarget(context, address, group)
     return (connection, onFailed) => simpleGroupFeed(connection, { gateway, timers, target, style }, onFailed)
   }
-  const { log, topics } = ports
+  const { topics } = ports
+  const log = logOf(context)
   const target = await findTarget(context, { ...address, fallback: 'latest' })
   const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
   const location = leaderAddress(ports, asked, address)

@@ -168,6 +168,10 @@ export class Heartbeats {
     this.#check()
   }
 
+  blocked(peer: BrokerId, isBlocked: boolean): void {
+    this.#options.detector.onBlocked(peer, isBlocked)
+  }
+
   received(from: BrokerId, heartbeat: Heartbeat): void {
     const { detector, lossDetector, time, clock } = this.#options
     const ageMaxMs = detector.ageMaxMs(from, heartbeat, clock.nowMs())

@@ -1,3 +1,4 @@
+import type { Holder } from '../../types/holder.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from '../../types/log.ts'
 import type { Topic } from '../../types/topic.ts'
@@ -64,10 +65,11 @@ export class OwnWritesLog {
     partition: number,
     position: StartPosition,
     freshness?: Freshness,
+    holder?: Holder,
   ): Promise<number> {
     const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
     const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
-    const offset = await this.#log.resolve(topic, partition, position, wanted)
+    const offset = await this.#log.resolve(topic, partition, position, wanted, holder)
     return position.kind === 'offset' ? offset : Math.max(start, offset)
   }
 

@@ -1,5 +1,7 @@
 import { isLeaderless, SynodError } from '../../errors.ts'
 import type { Traffic } from '../../observability/traffic.ts'
+import type { Clock } from '../../time/clock.ts'
+import type { Holder } from '../../types/holder.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type {
@@ -18,9 +20,10 @@ import type { Registry } from '../hosting/registry.ts'
 import { encodeBatch } from '../records/record-batch.ts'
 import { isDamagedHere } from '../replica/serve.ts'
 import type { Call } from '../routing/call.ts'
-import type { Router } from '../routing/router.ts'
+import type { Caller, Router } from '../routing/router.ts'
 import { Partition } from './partition.ts'
 import { defineRecordCalls, neededEnd } from './record-calls.ts'
+import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
 const READ_TIMEOUT_MS = 5_000
@@ -32,6 +35,7 @@ export class PartitionLog implements Log {
   readonly #metadata: Placements
   readonly #traffic: Traffic
   readonly #calls: ReturnType<typeof defineRecordCalls>
+  readonly #remoteReads: SharedWaits
   readonly #produceTimeoutMs: number
 
   constructor(
@@ -40,7 +44,8 @@ export class PartitionLog implements Log {
       router,
       metadata,
       traffic,
-    }: { registry: Registry; router: Router; metadata: Placements; traffic: Traffic },
+      clock,
+    }: { registry: Registry; router: Router; metadata: Placements; traffic: Traffic; clock: Clock },
     disk: { readonly refusesWrites: boolean },
     produceTimeoutMs: number,
   ) {
@@ -49,6 +54,7 @@ export class PartitionLog implements Log {
     this.#metadata = metadata
     this.#traffic = traffic
     this.#calls = defineRecordCalls(router.calls, registry, disk)
+    this.#remoteReads = new SharedWaits(clock, (request) => this.#readAtLeader(request))
     this.#produceTimeoutMs = produceTimeoutMs
   }
 
@@ -59,6 +65,7 @@ export class PartitionLog implements Log {
     idempotency,
     expectedOffset,
     acks,
+    holder,
   }: AppendRequest): Promise<AppendReceipt> {
     if (topic.config.closed) {
       throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
@@ -68,25 +75,30 @@ export class PartitionLog implements Log {
     const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
     const timeoutMs = this.#produceTimeoutMs
     const request = { batch, acks, timeoutMs, isIdempotent: idempotency !== undefined, isShared: false }
-    const receipt = await this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs)
+    const receipt = await this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs, { holder })
     if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
     return receipt
   }
 
   async read(request: ReadRequest): Promise<ReadResult> {
-    const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, signal } = request
+    const { topic, partition, fromOffset, recordsMax, bytesMax, freshness } = request
     const placement = placementOf(topic, partition)
     const needed = neededEnd(fromOffset, freshness)
-    const call = { fromOffset, recordsMax, bytesMax, waitMs, freshness, isAnyReplica: false }
     try {
       return await this.#nearest(placement.group, needed, freshness, {
         here: (local) => this.#readHere(local, request),
-        atLeader: () =>
-          this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, signal),
+        atLeader: () => this.#remoteReads.read(placement.group, request),
       })
     } catch (error) {
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
-      const anywhere = { ...call, waitMs: 0, freshness: undefined, isAnyReplica: true }
+      const anywhere = {
+        fromOffset,
+        recordsMax,
+        bytesMax,
+        waitMs: 0,
+        freshness: undefined,
+        isAnyReplica: true,
+      }
       for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
         if (read.batches.length > 0 && read.highWatermark >= needed) return read
       throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
@@ -98,6 +110,7 @@ export class PartitionLog implements Log {
     partition: number,
     position: StartPosition,
     freshness?: Freshness,
+    holder?: Holder,
   ): Promise<number> {
     const placement = placementOf(topic, partition)
     if (position.kind === 'offset') return position.offset
@@ -108,7 +121,9 @@ export class PartitionLog implements Log {
       return await this.#nearest(group, neededEnd(0, freshness), freshness, {
         here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
         atLeader: () =>
-          this.#atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS),
+          this.#atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
+            holder,
+          }),
       })
     } catch (error) {
       if (!isUnreadable(error) || !isLocal(freshness)) throw error
@@ -127,8 +142,8 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * Uses the local replica if it has the offsets below `needed` and is within MaxLag, and otherwise the leader. Without a leader,
-   * a replica beyond MaxLag is better than none.
+   * Uses the local replica if it has the offsets below `needed` and keeps up with the leader, and otherwise the leader.
+   * Without a leader, a replica that lags is better than none.
    */
   #nearest<Reply>(
     group: GroupId,
@@ -138,7 +153,7 @@ export class PartitionLog implements Log {
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
     const local = this.#localWith(group, needed)
-    if (local?.isBeyondMaxLag === false) return ask.here(local)
+    if (local?.isBeyondMaxLag === false && !this.#router.isCutOff(group)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
       const lagging = this.#localWith(group, needed)
@@ -150,6 +165,12 @@ export class PartitionLog implements Log {
   #localWith(group: GroupId, needed: number): Partition | undefined {
     const local = this.#registry.get(group, Partition)
     return local !== undefined && needed <= local.highWatermark ? local : undefined
+  }
+
+  #readAtLeader(request: ReadRequest): Promise<ReadResult> {
+    const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness } = request
+    const call = { fromOffset, recordsMax, bytesMax, waitMs, freshness, isAnyReplica: false }
+    return this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
   }
 
   async #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
@@ -180,12 +201,12 @@ export class PartitionLog implements Log {
     call: Call<Request, Reply>,
     request: Request,
     timeoutMs: number,
-    signal?: AbortSignal,
+    caller?: Caller,
   ): Promise<Reply> {
     const placement = placementOf(topic, partition)
     if (this.#isDeleted(placement)) throw topicDeleted(topic.name)
     try {
-      return await this.#router.atLeader(placement, call, request, timeoutMs, signal)
+      return await this.#router.atLeader(placement, call, request, timeoutMs, caller)
     } catch (error) {
       throw isLeaderless(error) && this.#isDeleted(placement) ? topicDeleted(topic.name) : error
     }

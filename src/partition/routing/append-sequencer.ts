@@ -1,5 +1,6 @@
 import { Waiters } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
+import type { Route } from './routes.ts'
 
 /** One pending append. */
 export interface Ticket {
@@ -11,9 +12,9 @@ export interface Ticket {
   heldUpSinceMs: number | undefined
 }
 
-/** Counts consecutive appends that are in flight to the same broker. */
+/** Counts consecutive appends that are in flight on the same route. */
 interface Reservation {
-  readonly broker: BrokerId
+  readonly route: Route
   count: number
 }
 
@@ -67,12 +68,13 @@ export class AppendSequencer {
     return ticket.queue.waiting[0] === ticket
   }
 
-  /** Whether the next append may go to this broker now. If so, it counts as sent. */
-  mayGo(ticket: Ticket, to: BrokerId, nowMs: number): boolean {
+  /** Whether the next append may take this route now. If so, it counts as sent. */
+  mayGo(ticket: Ticket, route: Route, nowMs: number): boolean {
     const { queue } = ticket
-    if (queue.reservation?.broker !== to) {
-      if (queue.reservation !== undefined && this.#holdsUp(queue.reservation, ticket, nowMs)) return false
-      queue.reservation = { broker: to, count: 0 }
+    if (queue.reservation?.route !== route) {
+      if (queue.reservation !== undefined && this.#holdsUp(queue.reservation, route, ticket, nowMs))
+        return false
+      queue.reservation = { route, count: 0 }
     }
     queue.reservation.count++
     ticket.reservation = queue.reservation
@@ -105,8 +107,11 @@ export class AppendSequencer {
     if (waiting[0] !== undefined) this.turns.wake(waiting[0])
   }
 
-  #holdsUp({ broker, count }: Reservation, next: Ticket, nowMs: number): boolean {
-    if (count === 0 || !this.#isReachable(broker)) return false
+  #holdsUp({ route, count }: Reservation, nextRoute: Route, next: Ticket, nowMs: number): boolean {
+    if (count === 0) return false
+    // Unlike a former leader, the same leader would still store what arrives late on the old route.
+    if (route.to === nextRoute.to) return true
+    if (!this.#isReachable(route.to)) return false
     next.heldUpSinceMs ??= nowMs
     return nowMs - next.heldUpSinceMs < HOLD_UP_MS
   }

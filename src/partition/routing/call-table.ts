@@ -1,13 +1,18 @@
 import { SynodError } from '../../errors.ts'
-import { PeerLost, type PeerRequest, type Transport } from '../../transport/transport.ts'
+import { PeerLost, PeerUnreachable, type PeerRequest, type Transport } from '../../transport/transport.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
+import { LinkShares } from './link-shares.ts'
+import { passOn, RELAY, sendRelayed } from './relay.ts'
+import { Routes, type Route } from './routes.ts'
 
 /** All calls that this broker can make and serve. It runs a call at a given broker; `Router` chooses the broker. */
 export class CallTable {
   readonly self: BrokerId
+  readonly routes: Routes
+  readonly shares = new LinkShares()
   readonly #transport: Pick<Transport, 'request'>
   readonly #metadata: Pick<Placements, 'partition'>
   readonly #calls = new Map<string, Call<unknown, unknown>>()
@@ -18,6 +23,7 @@ export class CallTable {
     metadata: Pick<Placements, 'partition'>,
   ) {
     this.self = self
+    this.routes = new Routes(self)
     this.#transport = transport
     this.#metadata = metadata
   }
@@ -29,7 +35,7 @@ export class CallTable {
     return call
   }
 
-  /** Errors: PeerUnreachable (the call did not run), PeerLost (it may have run), and the call's own. */
+  /** Errors: PeerUnreachable or 'overloaded' (the call did not run), PeerLost (it may have run), and the call's own. */
   async at<Request, Reply>(
     broker: BrokerId,
     call: Call<Request, Reply>,
@@ -37,13 +43,9 @@ export class CallTable {
     context: CallContext,
   ): Promise<Reply> {
     if (broker === this.self) return call.run(request, context)
-    const { group, timeoutMs, abort } = context
+    const { group } = context
     const body = encodeBody(call.request, request, this.#topicOf(group))
-    const reply = await this.#transport.request(
-      broker,
-      { kind: call.name, group, body },
-      { timeoutMs, signal: abort?.signal },
-    )
+    const reply = await this.#send(this.routes.to(broker), { kind: call.name, group, body }, context)
     try {
       return decodeBody(call.reply, reply).value
     } catch (cause) {
@@ -52,12 +54,28 @@ export class CallTable {
     }
   }
 
-  /** Runs a call that another broker sent. */
-  async serve(
-    { kind, group, body }: PeerRequest,
-    timeoutMs: number,
-    abort?: CallContext['abort'],
-  ): Promise<Uint8Array> {
+  #send(route: Route, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+    const { kind } = request
+    const { timeoutMs, abort, holder = { group: `call:${kind}`, caller: kind, isAdmin: true } } = context
+    const send = (peer: BrokerId, sent: PeerRequest) =>
+      this.shares.run(peer, { holder, byteLength: sent.body.length, signal: abort?.signal }, (signal) =>
+        this.#transport.request(peer, sent, { timeoutMs, signal }),
+      )
+    return route.relays.length === 0 ? send(route.to, request) : sendRelayed(route, holder, request, send)
+  }
+
+  /** The sender may have chosen this relay by an old heartbeat. A call into a silent link would have an unknown outcome. */
+  #passOn(request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+    return passOn(request, async (route, holder, inner) => {
+      if (!this.routes.isLinked(route.relays[0] ?? route.to)) throw new PeerUnreachable('The link is down.')
+      return this.#send(route, inner, { ...context, holder })
+    })
+  }
+
+  /** Runs a call that another broker sent, or passes it on. */
+  async serve(request: PeerRequest, timeoutMs: number, abort?: CallContext['abort']): Promise<Uint8Array> {
+    const { kind, group, body } = request
+    if (kind === RELAY) return this.#passOn(request, { group, timeoutMs, abort })
     const call = this.#calls.get(kind)
     if (call === undefined) {
       throw new SynodError('malformed-request', `Broker ${this.self} does not know the request '${kind}'.`, {

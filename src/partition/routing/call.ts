@@ -1,6 +1,7 @@
 import type { ZodType } from 'zod'
 import { asBuffer } from '../../codec/bytes.ts'
 import { SynodError } from '../../errors.ts'
+import type { Holder } from '../../types/holder.ts'
 import type { GroupId } from '../../types/ids.ts'
 
 /** Something that a broker does for a group. The caller need not know whether it runs here or at another broker. */
@@ -24,6 +25,26 @@ export interface CallContext {
   readonly timeoutMs: number
   /** Read `signal` only if the call needs it: the transport creates it on first use, together with a timer. */
   readonly abort?: { readonly signal: AbortSignal } | undefined
+  /** Whose share of the link the call uses. Without it, all calls of one name count as one holder. */
+  readonly holder?: Holder | undefined
+}
+
+/** While `run` lasts, each of the signals also aborts `abort`. `AbortSignal.any` would leak with long-lived signals. */
+export async function withAbort<Result>(
+  abort: AbortController,
+  signals: readonly (AbortSignal | undefined)[],
+  run: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const onAbort = () => abort.abort(null)
+  for (const signal of signals) {
+    if (signal?.aborted === true) onAbort()
+    signal?.addEventListener('abort', onAbort)
+  }
+  try {
+    return await run(abort.signal)
+  } finally {
+    for (const signal of signals) signal?.removeEventListener('abort', onAbort)
+  }
 }
 
 /** Splits a value into JSON and raw bytes, so that record batches travel in their stored form. */

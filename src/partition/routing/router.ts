@@ -1,13 +1,15 @@
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../time/clock.ts'
+import type { Holder } from '../../types/holder.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
 import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
 import { leaderless, replyLost } from '../errors.ts'
 import type { CallTable } from './call-table.ts'
-import type { Call, CallEffect } from './call.ts'
+import { withAbort, type Call, type CallEffect } from './call.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
+import type { Route, Routes } from './routes.ts'
 import { AppendSequencer, type Ticket } from './append-sequencer.ts'
 
 /** A group and the brokers that hold it, the preferred leader first. */
@@ -16,6 +18,13 @@ export interface RoutedGroup {
   readonly replicas: readonly BrokerId[]
   /** The configuration that `replicas` belongs to. With it, the router can tell that they are stale. */
   readonly configuration?: number
+}
+
+/** For whom a call is made. */
+export interface Caller {
+  readonly holder?: Holder | undefined
+  /** Cancels the call, also at another broker. Only for calls without effect. */
+  readonly signal?: AbortSignal | undefined
 }
 
 /** How long a call waits for a leader to be elected. */
@@ -58,19 +67,20 @@ interface Search {
 }
 
 /**
- * Runs calls at the leader of a group, which is this broker or one hop away. It retries a call only if the call
+ * Runs calls at the leader of a group, which is this broker or another one. It retries a call only if the call
  * certainly never entered the log, or if repeating it is harmless.
  */
 export class Router {
   readonly calls: CallTable
   readonly #self: BrokerId
+  readonly #routes: Routes
   readonly #registry: Registry
   readonly #metadata: Pick<Placements, 'partition'>
   readonly #clock: Clock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
-  /** One per peer, aborted when the peer is suspected: a network partition does not close TCP connections. */
-  readonly #aborts = new Map<BrokerId, AbortController>()
+  /** One per route, aborted when the route seems broken: a network partition does not close TCP connections. */
+  readonly #aborts = new Map<Route, AbortController>()
   readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
   constructor(options: {
@@ -82,6 +92,7 @@ export class Router {
   }) {
     this.calls = options.calls
     this.#self = options.calls.self
+    this.#routes = options.calls.routes
     this.#registry = options.registry
     this.#metadata = options.metadata
     this.#clock = options.clock
@@ -89,21 +100,21 @@ export class Router {
   }
 
   /**
-   * Aborts repeatable calls to brokers that are now suspected, so that they are retried at the next leader. Other calls
-   * keep waiting for their reply, because the broker may only be paused.
+   * Aborts repeatable calls to suspected brokers and on abandoned relays, so that they are retried on another route or
+   * at the next leader. Other calls keep waiting for their reply, because the broker may only be paused.
    */
   linksChanged(): void {
-    for (const [broker, abort] of this.#aborts) {
-      if (this.#isAlive(broker)) continue
-      this.#aborts.delete(broker)
+    for (const [route, abort] of this.#aborts) {
+      if (route.relays.length === 0 ? this.#isAlive(route.to) : this.#routes.to(route.to) === route) continue
+      this.#aborts.delete(route)
       abort.abort()
     }
   }
 
-  #abortOf(broker: BrokerId): AbortController {
-    let abort = this.#aborts.get(broker)
+  #abortOf(route: Route): AbortController {
+    let abort = this.#aborts.get(route)
     if (abort === undefined) {
-      this.#aborts.set(broker, (abort = new AbortController()))
+      this.#aborts.set(route, (abort = new AbortController()))
       // Each pending call listens to it, and the transport limits their number.
       setMaxListeners(0, abort.signal)
     }
@@ -113,8 +124,20 @@ export class Router {
   /** The leader as far as this broker knows. It is only a hint, and safety never depends on it. */
   leaderOf(group: GroupId): BrokerId | undefined {
     const replica = this.#registry.replica(group)
+    if (this.isCutOff(group)) return this.#hinted(group) ?? replica?.paxos.leader
     if (replica?.paxos.isVoter === true) return replica.paxos.leader
     return replica?.paxos.leader ?? this.#hinted(group)
+  }
+
+  /**
+   * Whether there is a local follower, and another voter is behind a relay. Only calls are relayed, so the follower may
+   * miss both elections and records, and this broker must act as if it had no replica.
+   */
+  isCutOff(group: GroupId): boolean {
+    if (!this.#routes.hasRelays) return false
+    const paxos = this.#registry.replica(group)?.paxos
+    if (paxos === undefined || paxos.leader === this.#self) return false
+    return paxos.configuration.voters.some(({ broker }) => this.#routes.isRelayed(broker))
   }
 
   /** Whether this broker knows a leader and does not suspect it. */
@@ -124,7 +147,7 @@ export class Router {
   }
 
   #reaches(broker: BrokerId): boolean {
-    return broker === this.#self || this.#isAlive(broker)
+    return broker === this.#self || this.#isAlive(broker) || this.#routes.isRelayed(broker)
   }
 
   /** Ignores hints that name this broker: it is not a voter, so it cannot lead. */
@@ -149,7 +172,7 @@ export class Router {
   }
 
   /**
-   * `timeoutMs` limits the call itself, not the wait for a leader. `signal` only reaches a call that runs here.
+   * `timeoutMs` limits the call itself, not the wait for a leader.
    * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (nothing was done), 'outcome-unknown', and the call's own.
    */
   async atLeader<Request, Reply>(
@@ -157,25 +180,27 @@ export class Router {
     call: Call<Request, Reply>,
     request: Request,
     timeoutMs: number,
-    signal?: AbortSignal,
+    caller: Caller = {},
   ): Promise<Reply> {
     const { group } = routed
+    const { signal } = caller
     const search = this.#beginSearch(routed, call.effect(request), call.isOrdered === true, timeoutMs)
     try {
       for (;;) {
         const startedMs = this.#clock.nowMs()
-        const target = this.#nextTarget(search, startedMs)
-        if (typeof target === 'string') {
-          await this.#waitFor(target, search)
+        const route = this.#nextRoute(search, startedMs)
+        if (typeof route === 'string') {
+          await this.#waitFor(route, search)
           continue
         }
         const attemptMs = Math.min(timeoutMs, search.endMs - startedMs)
         try {
-          return await (target === this.#self
+          return await (route.to === this.#self
             ? call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
-            : this.#forward(target, call, request, search, attemptMs))
+            : this.#forward(route, call, request, search, attemptMs, caller))
         } catch (error) {
-          this.#attemptFailed(error, search, startedMs)
+          if (signal?.aborted === true) throw error
+          this.#attemptFailed(error, route, search, startedMs)
         }
         await this.#waitFor('leader', search)
       }
@@ -191,11 +216,12 @@ export class Router {
     return { routed, effect, ticket, tried: new Set(), endMs, giveUpMs, lost: undefined, refusal: undefined }
   }
 
-  #nextTarget({ routed, ticket, tried }: Search, nowMs: number): BrokerId | Obstacle {
+  #nextRoute({ routed, ticket, tried }: Search, nowMs: number): Route | Obstacle {
     if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
     const target = this.#target(routed, tried)
     if (target === undefined) return 'leader'
-    return ticket === undefined || this.#order.mayGo(ticket, target, nowMs) ? target : 'earlier-replies'
+    const route = this.#routes.to(target)
+    return ticket === undefined || this.#order.mayGo(ticket, route, nowMs) ? route : 'earlier-replies'
   }
 
   /** Throws if the call has no time left. */
@@ -209,25 +235,35 @@ export class Router {
   }
 
   async #forward<Request, Reply>(
-    target: BrokerId,
+    route: Route,
     call: Call<Request, Reply>,
     request: Request,
     { routed: { group }, effect }: Search,
     timeoutMs: number,
+    { holder, signal }: Caller,
   ): Promise<Reply> {
-    const abort = effect === 'not-idempotent' ? undefined : this.#abortOf(target)
-    const reply = await this.calls.at(target, call, request, { group, timeoutMs: timeoutMs + HOP_MS, abort })
-    this.#hint(group, target)
+    const routeAbort = effect === 'not-idempotent' ? undefined : this.#abortOf(route)
+    const send = (abort: { readonly signal: AbortSignal } | undefined) =>
+      this.calls.at(route.to, call, request, { group, timeoutMs: timeoutMs + HOP_MS, abort, holder })
+    const reply = await (signal === undefined
+      ? send(routeAbort)
+      : withAbort(new AbortController(), [signal, routeAbort?.signal], (either) => send({ signal: either })))
+    this.#hint(group, route.to)
     return reply
   }
 
   #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
-    const leader = this.leaderOf(routed.group)
+    const { group } = routed
+    const isCutOff = this.isCutOff(group)
+    const leader = isCutOff ? this.#hinted(group) : this.leaderOf(group)
     // A call to a suspected leader would leave its outcome unknown for seconds.
     if (leader !== undefined && this.#reaches(leader)) return leader
-    if (this.#registry.replica(routed.group)?.paxos.isVoter === true) return undefined
-    // Without a voter here, this broker would not notice an election, so it asks the replicas in turn.
-    const next = this.#candidates(routed).find((broker) => !tried.has(broker) && this.#isAlive(broker))
+    if (!isCutOff && this.#registry.replica(group)?.paxos.isVoter === true) return undefined
+    // Without a voter that hears the others, this broker would not notice an election, so it asks the replicas in turn.
+    const untried = this.#candidates(routed).filter(
+      (broker) => broker !== this.#self && !tried.has(broker) && this.#reaches(broker),
+    )
+    const next = untried.find((broker) => this.#routes.isWorking(broker)) ?? untried[0]
     if (next === undefined) tried.clear()
     else tried.add(next)
     return next
@@ -236,12 +272,14 @@ export class Router {
   /** A learner may lead before the metadata lists it as a replica. */
   #candidates(routed: RoutedGroup): readonly BrokerId[] {
     const learners = this.#metadata.partition(routed.group)?.placement.learners ?? []
-    return [...this.replicasOf(routed), ...learners]
+    const known = this.leaderOf(routed.group)
+    return [...(known === undefined ? [] : [known]), ...this.replicasOf(routed), ...learners]
   }
 
   /** Throws unless the call may be retried. */
-  #attemptFailed(error: unknown, search: Search, startedMs: number): void {
+  #attemptFailed(error: unknown, route: Route, search: Search, startedMs: number): void {
     const { routed, effect, ticket } = search
+    if (error instanceof PeerUnreachable || error instanceof PeerLost) this.#routes.failed(route)
     if (isUnknown(error)) {
       this.#hints.delete(routed.group)
       if (effect === 'not-idempotent') throw replyLost(error)
@@ -251,8 +289,10 @@ export class Router {
     } else if (error instanceof SynodError && isTransient(error, 'route')) {
       search.refusal = error.code === 'not-enough-in-sync' ? error : undefined
       const leader = error.facts['leader']
-      if (typeof leader === 'number') this.#hint(routed.group, leader as BrokerId)
-      else if (error.code !== 'not-enough-in-sync') this.#hints.delete(routed.group)
+      if (typeof leader === 'number') {
+        this.#hint(routed.group, leader as BrokerId)
+        this.#routes.extend(route, leader as BrokerId)
+      } else if (error.code !== 'not-enough-in-sync') this.#hints.delete(routed.group)
     } else {
       const isDecided = error instanceof SynodError && DECIDED.has(error.code)
       throw search.lost === undefined || isDecided ? error : replyLost(search.lost)

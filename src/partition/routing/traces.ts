@@ -22,7 +22,6 @@ interface TracesOptions {
   readonly registry: Registry
   readonly router: Pick<Router, 'calls'>
   readonly metadata: Pick<Placements, 'partition'>
-  readonly heartbeats: { isAlive(broker: BrokerId): boolean }
   readonly clock: Clock
   readonly bootId: string
   readonly time: { nowMs(): number }
@@ -118,10 +117,10 @@ export class Traces {
   }
 
   #liveReplicas(group: GroupId): BrokerId[] {
-    const { metadata, heartbeats, router } = this.#options
+    const { metadata, router } = this.#options
     const placement = metadata.partition(group)?.placement
     if (placement === undefined) throw new SynodError('topic-not-found', 'The topic was deleted.')
     const brokers = new Set([...placement.replicas, ...placement.learners])
-    return [...brokers].filter((broker) => broker === router.calls.self || heartbeats.isAlive(broker))
+    return [...brokers].filter((broker) => router.calls.routes.reaches(broker))
   }
 }

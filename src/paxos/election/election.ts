@@ -16,7 +16,7 @@ import type { LinkView } from '../link-view.ts'
 import type { PreVote, PreVoteGranted, Nack, PreVoteRejected } from '../messages.ts'
 import { contactPeer, resign, sendLearn, notifyLearners } from '../log/replication.ts'
 import { findPeer } from '../log/progress.ts'
-import { preVoteDelayMs, forgetLeader, postponePreVote, reconsider, stepDown } from './role.ts'
+import { preVoteDelayMs, forgetLeader, postponePreVote, reconsider, yieldTo } from './role.ts'
 import { pullFrom } from '../log/synchronize.ts'
 import type { Learner } from '../volatile.ts'
 import { noteRound } from './rounds.ts'
@@ -161,7 +161,7 @@ export function onNack(core: Core, from: BrokerId, message: Nack): void {
   if (message.promised.config !== core.configuration.number || !core.voters.includes(from)) return
   noteRound(core, message.promised)
   if (core.role === 'follower' || compareBallots(message.promised, core.ballot) <= 0) return
-  stepDown(core)
+  yieldTo(core, message.promised)
   reconsider(core)
 }
 

@@ -53,6 +53,20 @@ export function stepDown(core: Core): void {
   core.releaseTailAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
+/**
+ * Steps down for a higher ballot. A voter without a link to its owner hears nothing of it, and would keep following
+ * this replica instead of pulling the new entries.
+ */
+export function yieldTo(core: Core, { broker: successor }: Ballot): void {
+  const ballot = core.leadership?.ballot
+  if (ballot !== undefined)
+    for (const voter of core.voters) {
+      const view = core.links?.peers.get(voter)
+      if (view?.alive === true && !view.links.has(successor)) core.send(voter, { kind: 'resign', ballot }, 0)
+    }
+  stepDown(core)
+}
+
 /** An idle leader is silent, so call this on any sign that it no longer leads (docs/protocol.md#leader-election). */
 export function forgetLeader(core: Core, graceMs = 0): void {
   invariant(core.role === 'follower', 'Only a follower forgets its leader.')

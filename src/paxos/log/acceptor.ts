@@ -5,7 +5,7 @@ import type { Core } from '../core.ts'
 import { areLinked, learnChosen } from './learner.ts'
 import { repairFrom } from '../repair/apply-repair.ts'
 import type { Accept, AcceptSync, Learn, Prepare, Promised } from '../messages.ts'
-import { followLeader, forgetLeader, postponePreVote, raisePromise, stepDown } from '../election/role.ts'
+import { followLeader, forgetLeader, postponePreVote, raisePromise, yieldTo } from '../election/role.ts'
 import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
@@ -23,7 +23,7 @@ export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   if (isFar(core, message.ballot)) return noteRound(core, message.ballot)
   if (order > 0) {
     const former = core.promised.broker
-    stepDown(core)
+    yieldTo(core, message.ballot)
     raisePromise(core, message.ballot)
     // Notify the previous leader, which may be idle and have no link to the new one.
     if (former !== from && former !== core.self && core.voters.includes(former)) nack(core, former)

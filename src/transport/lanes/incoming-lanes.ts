@@ -4,6 +4,7 @@ import type { BrokerId } from '../../types/ids.ts'
 import { RequestProblem, headerOf, brokerHeader } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
 import type { QuietLog } from '../quiet-log.ts'
+import { brokerNames } from '../shared-lookup.ts'
 import type { TransportHandlers } from '../transport.ts'
 import { IncomingLane } from './incoming-lane.ts'
 import {
@@ -13,6 +14,7 @@ import {
   freshNonce,
   isNonce,
   openingProof,
+  paddingOf,
   isProven,
   sessionKeys,
   SAME_BROKER_ID,
@@ -70,6 +72,7 @@ export class IncomingLanes {
       [HEADER.BOOT]: acceptance.bootId,
       [HEADER.NONCE]: acceptance.nonce,
       [HEADER.PROOF]: acceptanceProof(context.keys.signing, opening, acceptance),
+      ...paddingOf(opening.lane),
     })
     response.flushHeaders()
     const lane = new IncomingLane({
@@ -82,6 +85,9 @@ export class IncomingLanes {
       log,
       onProven: (proven) => {
         const address = announcedAddress(context.keys, opening, request.headers)
+        const { remoteAddress } = request.socket
+        if (address !== undefined && remoteAddress !== undefined)
+          brokerNames.heardFrom(address.host, remoteAddress)
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
         this.#onProven(proven)
         onProven(opening.from)

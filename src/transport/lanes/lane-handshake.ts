@@ -28,6 +28,17 @@ export const HEADER = {
   PROOF: 'synod-proof',
 } as const
 
+/** Larger than a jumbo frame. */
+const PADDING = { 'synod-padding': '0'.repeat(9_000) }
+
+/**
+ * Headers for both halves of a handshake. With them, a lane for records opens only if large packets pass. Heartbeats
+ * alone would not reveal a wrong MTU.
+ */
+export function paddingOf(lane: LaneName): Record<string, string> {
+  return lane === 'ctl' ? {} : PADDING
+}
+
 /** The dialer's half of the handshake. */
 export interface Opening {
   readonly lane: LaneName

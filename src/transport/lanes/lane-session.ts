@@ -16,6 +16,7 @@ import {
   freshNonce,
   isNonce,
   openingProof,
+  paddingOf,
   isProven,
   sessionKeys,
   SAME_BROKER_ID,
@@ -97,6 +98,7 @@ export class LaneSession {
         [HEADER.NONCE]: this.#opening.nonce,
         [HEADER.PROOF]: openingProof(options.keys.signing, this.#opening),
         ...addressHeader(options.keys.signing, this.#opening, options.ownAddress),
+        ...paddingOf(lane),
       },
     })
     this.sink.setNoDelay(true)

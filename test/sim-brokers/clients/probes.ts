@@ -1,18 +1,28 @@
+import type { BrokerId } from '../../../src/types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../../src/types/topic.ts'
-import { majority } from '../../../src/types/majority.ts'
+import { readAll } from '../../support/cluster.ts'
 import type { Random } from '../../support/random.ts'
+import type { SimulatedBroker } from '../broker/broker.ts'
+import { rejectionOf } from '../broker/connection.ts'
+import { sleep, type BrokersContext } from '../context.ts'
+import { reachesMajority } from '../faults/broken-links.ts'
+import { topicsOf } from '../oracles/settled.ts'
 import type { Clients } from './clients.ts'
 import { Producer } from './producer.ts'
-import { topicsOf } from '../oracles/settled.ts'
-import type { BrokersContext } from '../context.ts'
+import { majority } from '../../../src/types/majority.ts'
 
-/** Checks that every partition that has a majority without the absent brokers still accepts a record. */
+const RETRY_MS = 100
+
+/**
+ * Checks that every partition that has a majority without the absent brokers still accepts a record. With broken links,
+ * it checks that at every broker that reaches a majority, and that this broker also serves the newest records.
+ */
 export class Probes {
   readonly #context: BrokersContext
   readonly #clients: Clients
   readonly #random: Random
   readonly #name: string
-  #open: string[] | undefined
+  #open: Set<string> | undefined
 
   constructor(context: BrokersContext, clients: Clients, random: Random, name = 'probe') {
     this.#name = name
@@ -22,38 +32,58 @@ export class Probes {
   }
 
   whyNotDone(): string | undefined {
-    this.#open ??= this.#begin()
+    if (this.#open === undefined) this.#begin()
     if (this.#open === undefined) return 'no broker is ready'
-    return this.#open.length === 0
+    return this.#open.size === 0
       ? undefined
-      : `without ${[...this.#context.absent].join(', ')} nothing is stored in ${this.#open.join(', ')}`
+      : `without [${[...this.#context.absent].join(', ')}] nothing is stored or read in ${[...this.#open].join(', ')}`
   }
 
   /** Sends one record to each such partition, and retries until it is stored. */
-  #begin(): string[] | undefined {
-    const ready = [...this.#context.brokers.values()].find(
-      (broker) => broker.isReady && !this.#context.absent.has(broker.id),
-    )
-    if (ready?.process === undefined) return undefined
-    const open: string[] = []
+  #begin(): void {
+    const { brokers, absent, swarm } = this.#context
+    const ready = [...brokers.values()].find((broker) => broker.isReady && !absent.has(broker.id))
+    if (ready?.process === undefined) return
+    this.#open = new Set()
+    const ids = [...brokers.keys()]
+    const connected = [...brokers.values()].filter(({ id }) => reachesMajority(this.#context, id, ids))
+    const entries = swarm.absence === 'links' ? connected : [undefined]
     for (const topic of topicsOf(ready.process))
       for (const placement of topic.partitions)
-        if (this.#hasMajority(placement) && !topic.config.closed) this.#probe(topic, placement, open)
-    return open
+        if (this.#hasMajority(placement.replicas) && !topic.config.closed)
+          for (const entry of entries)
+            this.#probe(topic, placement, entry).catch((error: unknown) => this.#context.failed(error))
   }
 
-  #hasMajority({ replicas }: PartitionPlacement): boolean {
-    const present = replicas.filter((id) => !this.#context.absent.has(id)).length
-    return present >= majority(replicas.length)
+  #hasMajority(replicas: readonly BrokerId[]): boolean {
+    const present = replicas.filter((id) => !this.#context.absent.has(id))
+    return present.length >= majority(replicas.length) && present.some((id) => reachesMajority(this.#context, id, replicas))
   }
 
-  #probe(topic: Topic, { partition, group }: PartitionPlacement, open: string[]): void {
-    const name = `${topic.name}/${partition}`
-    open.push(name)
-    const producer = new Producer(`${this.#name}-${group}`, 'key', this.#clients, this.#random.fork(name))
-    producer.produce(topic, partition).then(
-      () => open.splice(open.indexOf(name), 1),
-      (error: unknown) => this.#context.failed(error),
-    )
+  async #probe(topic: Topic, { partition, group }: PartitionPlacement, entry?: SimulatedBroker): Promise<void> {
+    const suffix = entry === undefined ? '' : `@${entry.id}`
+    const name = `${topic.name}/${partition}${suffix}`
+    this.#open!.add(name)
+    const producer = new Producer(`${this.#name}-${group}${suffix}`, 'key', this.#clients, this.#random.fork(name))
+    await producer.produce(topic, partition, entry)
+    if (entry !== undefined && !this.#clients.mayBeTrimmed(topic.name)) await this.#follow(topic, partition, entry)
+    this.#open!.delete(name)
+  }
+
+  /** A subscriber that starts at the first offset must learn of all that a linearizable read has seen. */
+  async #follow(topic: Topic, partition: number, entry: SimulatedBroker): Promise<void> {
+    let end: number | undefined
+    const read = { ...readAll(topic), partition, recordsMax: 1, isFollowing: true }
+    for (;;) {
+      try {
+        end ??= await entry.ask(({ log }) =>
+          log.resolve(topic, partition, { kind: 'latest' }, { consistency: 'linearizable' }),
+        )
+        if ((await entry.ask(({ log }) => log.read(read))).highWatermark >= end) return
+      } catch (error) {
+        rejectionOf(error)
+      }
+      await sleep(this.#context, RETRY_MS)
+    }
   }
 }

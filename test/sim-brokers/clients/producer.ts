@@ -71,12 +71,12 @@ export class Producer {
     }
   }
 
-  /** Sends one batch and records its outcome. */
-  async produce(topic: Topic, partition: number): Promise<void> {
+  /** Sends one batch and records its outcome. Without `entry`, each attempt goes to a random broker. */
+  async produce(topic: Topic, partition: number, entry?: SimulatedBroker): Promise<void> {
     const { context, histories, trims } = this.#clients
     const batch = this.#batch(topic, partition)
     const startMs = context.queue.nowMs
-    const { outcome, receipt } = await this.#send(batch)
+    const { outcome, receipt } = await this.#send(batch, entry)
     const base = receipt?.baseOffset
     context.trace.note(
       TRACED.CLIENT,
@@ -105,11 +105,11 @@ export class Producer {
     })
   }
 
-  async #send(batch: Batch): Promise<Result> {
+  async #send(batch: Batch, entry: SimulatedBroker | undefined): Promise<Result> {
     const { context } = this.#clients
     let isPerhapsStored = false
     for (let tries = 1; ; tries++) {
-      const answer = await this.#try(this.#clients.anyBroker(this.#random), batch)
+      const answer = await this.#try(entry ?? this.#clients.anyBroker(this.#random), batch)
       if ('receipt' in answer) return { outcome: 'ok', receipt: answer.receipt }
       const { code, isDefinite } = answer.rejection
       context.trace.note(

@@ -20,6 +20,7 @@ import type { BrokersSwarm } from '../swarm.ts'
 import { DAMAGE_MUTANTS } from './damage-mutants.ts'
 import { FAST_IO, LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 import { OPERATION_MUTANTS } from './operation-mutants.ts'
+import { RELAY_MUTANTS } from './relay-mutants.ts'
 import { TRIM_MUTANTS } from './trim-mutants.ts'
 
 /** Frequent power cuts that hit most brokers at once. */
@@ -36,6 +37,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   ...TRIM_MUTANTS,
   ...DAMAGE_MUTANTS,
   ...OPERATION_MUTANTS,
+  ...RELAY_MUTANTS,
   {
     name: 'acks-before-append',
     about: 'A partition acknowledges records before it has stored them.',

@@ -6,7 +6,7 @@ import type { AppendReceipt } from '../../ports.ts'
 import { sleep, type Timers } from '../../../time/clock.ts'
 import { append, receiptJson, type StoredAt, type AppendOptions } from '../../records/append.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
-import type { RequestContext } from '../../server/context.ts'
+import { logOf, type RequestContext } from '../../server/context.ts'
 import type { Entry } from './receipts.ts'
 import { isSameRecord, StoredLines } from './stored-lines.ts'
 
@@ -171,7 +171,7 @@ export class Lane {
     invariant(idempotency?.kind === 'producer', 'Lines of a key are numbered.')
     const { context, timers } = this.#parts
     this.#storedLines ??= new StoredLines({
-      log: context.ports.log,
+      log: logOf(context),
       timers,
       retryForMs: context.options.produceTimeoutMs,
       topic,

@@ -9,6 +9,7 @@ import { creditBytesOf, recordsAllowed } from '../credit.ts'
 import type { ConsumerContext } from './consumer.ts'
 import type { Outbox } from './outbox.ts'
 import { retryCall } from './retry-call.ts'
+import { logOf } from '../../server/context.ts'
 
 /** Small, since a member without credit holds one. */
 const CHUNK_BYTES_MAX = 64 * 1024
@@ -80,9 +81,9 @@ export class AssignmentReader<Position extends ReadPosition> {
   }
 
   async #follow(positions: ReadonlyMap<number, Position>): Promise<void> {
-    const { gateway, timers } = this.#context
+    const { gateway, timers, group } = this.#context
     const starts = new Map([...positions].map(([partition, { sentOffset }]) => [partition, sentOffset]))
-    const follower = new TopicFollower(gateway.ports.log, this.#topic, starts, {
+    const follower = new TopicFollower(logOf({ ports: gateway.ports, meter: group }), this.#topic, starts, {
       account: this.#context.account,
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,

@@ -38,7 +38,12 @@ export async function findGroupTarget(
 ): Promise<GroupTarget> {
   const topic = await findTopic(context, topicName)
   const found = await findOrCreateGroup(context, { topic, name }, { mode, from })
-  return { group: { topic, name, id: found.id }, mode: found.mode, member, leaseMs: found.config.leaseMs }
+  return {
+    group: { topic, name, id: found.id, holder: context.meter.holder },
+    mode: found.mode,
+    member,
+    leaseMs: found.config.leaseMs,
+  }
 }
 
 export interface GroupSubscriptionOptions extends Omit<OutboxOptions, 'isBlocked' | 'autoAck'> {

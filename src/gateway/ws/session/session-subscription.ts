@@ -10,7 +10,7 @@ import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'
 import { CURSOR_PREFIX } from '../../follow/start-position.ts'
 import { findTarget } from '../../follow/target.ts'
 import type { Ports } from '../../ports.ts'
-import type { LookupContext } from '../../server/context.ts'
+import { logOf, type LookupContext, type RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { granted, type Credit, type CreditGrant } from '../credit.ts'
 import { Flow } from '../flow.ts'
@@ -225,11 +225,10 @@ export interface StartRequest {
  * not: the reader learns how many records it lost, and continues. Errors: those of `findTarget` and `resolvePlan`.
  */
 export async function findStart(
-  context: LookupContext,
+  context: LookupContext & Pick<RequestContext, 'meter'>,
   timers: Timers,
   request: StartRequest,
 ): Promise<SessionStart> {
-  const { ports } = context
   const { cursor, from } = request
   if (cursor !== undefined && from !== undefined)
     throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
@@ -245,7 +244,7 @@ export async function findStart(
   const { topic, isWholeTopic } = target
   const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true
   const found = canLose
-    ? await resolveCursor(ports.log, target, timers)
-    : { starts: await resolvePlan(ports.log, target, timers), lostCount: 0 }
+    ? await resolveCursor(logOf(context), target, timers)
+    : { starts: await resolvePlan(logOf(context), target, timers), lostCount: 0 }
   return { topic, isWholeTopic, ...found }
 }

@@ -2,7 +2,7 @@ import type { Principal } from '../../../access/principal.ts'
 import { SynodError } from '../../../errors.ts'
 import { draining } from '../../problem.ts'
 import { checkRule, type Need } from '../../server/caller.ts'
-import type { RequestContext } from '../../server/context.ts'
+import { logOf, type RequestContext } from '../../server/context.ts'
 import type { Ending } from '../groups/consumer.ts'
 import type { GroupRequest } from '../groups/group-subscription.ts'
 import { Pings } from '../groups/pings.ts'
@@ -173,7 +173,7 @@ export class SubscriptionTable {
     const { sid, credit, topic: topicName, partitions } = frame
     const { parts, timers, codec, connection, send } = this.#options
     const subscription: SessionSubscription = new SessionSubscription({
-      ports: parts.gateway.ports,
+      ports: { log: logOf(this.#options.context()), topics: parts.gateway.ports.topics },
       timers,
       sid,
       connection,
