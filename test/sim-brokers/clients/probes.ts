@@ -56,6 +56,10 @@ export class Probes {
   }
 
   #hasMajority(replicas: readonly BrokerId[]): boolean {
+    const { brokers, swarm } = this.#context
+    // Only another replica can name the way to a leader that is more than one relay away.
+    if (swarm.absence === 'links' && replicas.length === 1)
+      return reachesMajority(this.#context, replicas[0]!, [...brokers.keys()])
     const present = replicas.filter((id) => !this.#context.absent.has(id))
     return present.length >= majority(replicas.length) && present.some((id) => reachesMajority(this.#context, id, replicas))
   }
