@@ -16,6 +16,7 @@ import { describeSecretMetrics } from './broker/secrets/metrics.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
+import type { Pool } from './limits/pool.ts'
 import { ManagementServer } from './gateway/management.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from './gateway/options.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
@@ -202,7 +203,17 @@ class Broker implements RunningBroker {
       metrics: () => metrics.render(),
       log: logger,
     })
-    const pools = () => [
+    this.#poolMonitor = monitorPools(() => this.#pools(transport), { metrics, logger, clock: SYSTEM_CLOCK })
+    describeSecretMetrics(metrics, secrets)
+    describeMetrics(this.#metrics, { engine, transport, disk })
+    describeHealthMetrics(metrics, this.#composition)
+    describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
+    describeGroupMetrics(metrics, () => this.#composition.control?.services.groups.coordinators.all() ?? [])
+  }
+
+  #pools(transport: { readonly pools: readonly Pool[] }): readonly Pool[] {
+    const { engine } = this.#composition
+    return [
       ...this.#gateway.pools,
       ...transport.pools,
       ...engine.router.calls.shares.pools,
@@ -210,15 +221,6 @@ class Broker implements RunningBroker {
       this.#management.connections,
       ...(this.#composition.control?.services.access.pools ?? []),
     ]
-    this.#poolMonitor = monitorPools(pools, { metrics, logger, clock: SYSTEM_CLOCK })
-    describeSecretMetrics(metrics, secrets)
-    describeMetrics(this.#metrics, { engine, transport, disk })
-    describeHealthMetrics(metrics, this.#composition)
-    describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
-    describeGroupMetrics(
-      this.#metrics,
-      () => this.#composition.control?.services.groups.coordinators.all() ?? [],
-    )
   }
 
   get publicPort(): number {
