@@ -40,7 +40,7 @@ export function buildServices(
   { monitors, hosting, askHello }: OtherParts,
 ) {
   const { disk, fullDisk } = monitors
-  const { self, config, metadata, heartbeats, store, router } = engine
+  const { self, config, metadata, store, router } = engine
   const wallMs = () => engine.time.nowMs()
   const idleMs = config.overrides?.groupIdleMs
   const health = brokerHealth(engine)

@@ -77,7 +77,7 @@ export class ShardRouter {
     return this.limited(await this.shardOf(ref), call, request, ref)
   }
 
-  /** For calls whose number depends on clients. They must not wait for events. Calls of different groups take turns. */
+  /** For calls whose number depends on clients. They must not wait for events. Callers take turns. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
     call: Call<Request, Reply>,
@@ -94,7 +94,7 @@ export class ShardRouter {
         (limit = new WorkQueue({ name: 'group-calls', unit, capacity: QUEUED_MAX, runningMax })),
       )
     }
-    const holder = { group: `${ref?.topic.name}/${ref?.name}`, caller: '', isAdmin: false }
+    const holder = ref?.holder ?? { group: `call:${call.name}`, caller: '', isAdmin: false }
     const error = () => overloaded('Too many calls are waiting for the coordinator of this group.')
     return limit.run(holder, () => this.atShard(shard, call, request, 0, ref?.holder), {
       clock,

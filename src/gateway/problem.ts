@@ -196,7 +196,7 @@ const DEFAULT_RETRY_AFTER_MS = 1_000
 const TEXT_LENGTH_MAX = 1_000
 
 /** Whether a path belongs to the HTTP API of consumer groups. */
-export function isGroupPath(path: string): boolean {
+function isGroupPath(path: string): boolean {
   return /\/v1\/(?:topics\/[^/?]+\/)?groups(?:[/?]|$)/.test(path)
 }
 

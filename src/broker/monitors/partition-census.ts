@@ -1,5 +1,6 @@
 import type { GroupId } from '../../types/ids.ts'
 import { inSyncNeeded, majority } from '../../types/majority.ts'
+import { replicationFactorOf } from '../../types/topic.ts'
 import type { Engine } from '../engine.ts'
 
 /** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */
@@ -32,10 +33,11 @@ export function takeCensus(
     }
     const voterCount = paxos.configuration.voters.length
     const inSyncCount = bitCount(paxos.voterBits('in-sync'))
-    const { minInSync } = metadata.partition(group)?.topic.config ?? {}
-    const isBelow = inSyncCount < inSyncNeeded(voterCount, minInSync)
+    const placed = metadata.partition(group)
+    const wantedCount = Math.max(voterCount, placed === undefined ? 0 : replicationFactorOf(placed.placement))
+    const isBelow = inSyncCount < inSyncNeeded(voterCount, placed?.topic.config.minInSync)
     if (isBelow) census.belowMinInSync.push(group)
-    if (inSyncCount === voterCount && !isBelow) continue
+    if (inSyncCount === wantedCount && !isBelow) continue
     census.underReplicated.push(group)
     const laggingCount = bitCount(paxos.voterBits('beyond-max-lag') & paxos.voterBits('alive'))
     census.unknownReplicaCount += voterCount - inSyncCount - laggingCount

@@ -55,6 +55,7 @@ export class UnsafeRecovery {
       checkLost(plan, request.lost)
       if (request.isDryRun) return this.#describe(plan, undefined)
       checkRecoverable(plan)
+      if (request.lost === undefined) checkNothingEmptied(plan)
       return await this.#carryOut(plan, survivors, responding, request.by)
     } finally {
       this.#isRunning = false
@@ -257,6 +258,16 @@ function checkLost({ lostBrokers }: RecoveryPlan, named: readonly BrokerId[] | u
       `Broker ${found.join(', ')} is not lost: it runs on its store, or is not a member.`,
       'A dry run lists the lost brokers.',
     )
+}
+
+/** A broker that is only stopped looks like a lost one, so a partition is emptied only if the operator names its brokers. */
+function checkNothingEmptied({ partitions, lostBrokers }: RecoveryPlan): void {
+  const count = partitions.filter(({ copy }) => copy === 'none').length
+  if (count === 0) return
+  throw refusal(
+    `${count} of the partitions have no copy outside broker ${lostBrokers.join(', ')}, and would start empty.`,
+    `Start every broker that still has its data. If these are all lost, add --lost ${lostBrokers.join(',')}.`,
+  )
 }
 
 function checkRecoverable({ metadata, partitions, lostBrokers }: RecoveryPlan): void {

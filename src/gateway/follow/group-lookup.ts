@@ -59,16 +59,16 @@ export async function createOnFirstUse(
 
 /** Converts `from` to offsets. Errors: those of `parseFrom` and `resolvePlan`. */
 export async function resolvePositions(
-  { ports: { log }, meter }: LookupContext,
+  context: LookupContext,
   topic: Topic,
   from: string | undefined,
   partitions: readonly number[] = topic.partitions.map(({ partition }) => partition),
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
-  meter.payPartitions(plan.size)
+  context.meter.payPartitions(plan.size)
   // The group keeps the result, so `latest` must not come from a replica that lags.
   const freshnessOf = (partition: number): Freshness | undefined =>
     plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'leader' }
-  const offsets = await resolvePlan(log, { topic, plan }, SYSTEM_CLOCK, freshnessOf)
+  const offsets = await resolvePlan(context, { topic, plan }, SYSTEM_CLOCK, freshnessOf)
   return [...offsets].map(([partition, nextOffset]) => ({ partition, nextOffset }))
 }

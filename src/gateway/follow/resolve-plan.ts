@@ -3,6 +3,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Timers } from '../../time/clock.ts'
+import { logOf, type LookupContext } from '../server/context.ts'
 import { PARTITION_BYTES, READER_SCHEDULER } from './fair-scheduler.ts'
 import { retryFor } from './retry.ts'
 import type { ReadTarget } from './target.ts'
@@ -15,25 +16,31 @@ const CONCURRENT_LOOKUPS_MAX = 32
 /**
  * Resolves each start position to an offset. This happens before the response begins, so that 'latest' is fixed before
  * the client sees that it is subscribed, and an invalid start gets its own HTTP status.
- * Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind'.
+ * Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind', 'overloaded'.
  */
 export async function resolvePlan(
-  log: Log,
+  context: LookupContext,
   { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
   timers: Timers,
   freshnessOf: (partition: number) => Freshness | undefined = () => undefined,
 ): Promise<ReadonlyMap<number, number>> {
+  const { account } = context
+  const places = account.take('readers', plan.size)
+  const log = logOf(context)
   const waiting = [...plan]
   const starts = new Map<number, number>(waiting.map(([partition]) => [partition, 0]))
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [partition, position] = next
-      if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, `topic:${topic.name}`)
+      if (plan.size > 1) await READER_SCHEDULER.enter(PARTITION_BYTES, account.turn)
+      if (places.amount === 0) throw places.pool.overloaded()
       const attempt = () => startOf(log, topic, [partition, position], freshnessOf(partition))
       starts.set(partition, await retryFor(RETRY_FOR_MS, timers, attempt))
     }
   }
-  await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker)).finally(
+    () => places.release(),
+  )
   return starts
 }
 
@@ -60,7 +67,7 @@ async function startOf(
 
 /** Like `resolvePlan` for the offsets of a cursor, but skips trimmed records and counts them. */
 export async function resolveCursor(
-  log: Log,
+  context: LookupContext,
   { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
   timers: Timers,
   freshnessOf?: (partition: number) => Freshness | undefined,
@@ -69,14 +76,14 @@ export async function resolveCursor(
   let lostCount = 0
   // Usually nothing is trimmed, so try all partitions together first.
   try {
-    return { starts: await resolvePlan(log, { topic, plan }, timers, freshnessOf), lostCount }
+    return { starts: await resolvePlan(context, { topic, plan }, timers, freshnessOf), lostCount }
   } catch (error) {
     if (trimmedTo(error) === undefined) throw error
   }
   for (const [partition, position] of plan) {
     invariant(position.kind === 'offset', 'A cursor holds offsets.')
     try {
-      await resolvePlan(log, { topic, plan: new Map([[partition, position]]) }, timers, freshnessOf)
+      await resolvePlan(context, { topic, plan: new Map([[partition, position]]) }, timers, freshnessOf)
       starts.set(partition, position.offset)
     } catch (error) {
       const logStart = trimmedTo(error)

@@ -4,7 +4,7 @@ import type { FreshnessOf } from '../follow/read-level.ts'
 import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
-import { logOf, type LookupContext, type RequestContext } from '../server/context.ts'
+import { type LookupContext, type RequestContext } from '../server/context.ts'
 
 /** Why an event stream cannot continue at its cursor. */
 interface Reset {
@@ -40,11 +40,11 @@ export async function findEventsStart(parts: StartParts, request: TargetRequest)
   const { timers, freshnessOf } = parts
   if (request.from?.startsWith(CURSOR_PREFIX) !== true) {
     const target = await findTarget(parts, request)
-    return { target, starts: await resolvePlan(logOf(parts), target, timers, freshnessOf) }
+    return { target, starts: await resolvePlan(parts, target, timers, freshnessOf) }
   }
   try {
     const target = await findTarget(parts, request)
-    const { starts, lostCount: lost } = await resolveCursor(logOf(parts), target, timers, freshnessOf)
+    const { starts, lostCount: lost } = await resolveCursor(parts, target, timers, freshnessOf)
     if (lost === 0) return { target, starts }
     const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream could read them.`
     return { target, starts, reset: { reason: 'offset-trimmed', lost, detail } }

@@ -20,7 +20,7 @@ import { admitAgain } from '../server/caller.ts'
 import { logOf, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
-import type { Query } from '../server/request.ts'
+import { ClientGone, type Query } from '../server/request.ts'
 import { redirected, sendJson, reserveUntilSent } from '../server/response.ts'
 import { bytesOf, recordsFrom } from './read-page.ts'
 
@@ -49,11 +49,13 @@ export async function readTopic(
     firstPartition: target.firstPartition,
     freshnessOf: wanted,
   }
+  const places = context.account.take('readers', positions.size)
+  if (response.destroyed) return places.release()
+  response.once('close', () => places.release())
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
     const signal = disconnectSignal(response, watchRequest(context, response, 'poll'))
-    const places = context.account.take('readers', positions.size)
-    await awaitAny(log, reads, { waitMs, signal }).finally(() => places.release())
+    await awaitAny(log, reads, { waitMs, signal })
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return
@@ -79,7 +81,7 @@ async function startOffsets(
   freshness: FreshnessOf,
 ): Promise<ReadonlyMap<number, number>> {
   const open = new Map([...plan].filter(([, { kind }]) => kind !== 'offset'))
-  const found = await resolvePlan(logOf(context), { topic, plan: open }, SYSTEM_CLOCK, freshness)
+  const found = await resolvePlan(context, { topic, plan: open }, SYSTEM_CLOCK, freshness)
   return new Map(
     [...plan].map(([partition, position]) => [
       partition,
@@ -100,6 +102,7 @@ async function fill(
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
   for await (const read of readRoundRobin(logOf(context), reads, room)) {
+    if (context.account.isEnded) throw new ClientGone('The client disconnected before its page was read.')
     const nextOffset = await encodeFairly(context.account, bytesOf(read.result) + PARTITION_BYTES, () =>
       take(page, topic.name, read),
     )

@@ -36,8 +36,8 @@ export async function handleStream(
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)
-  const ends = follows ? undefined : await resolvePlan(log, atLatest(target), timers, wanted)
-  const starts = await resolvePlan(log, target, timers, wanted)
+  const ends = follows ? undefined : await resolvePlan(context, atLatest(target), timers, wanted)
+  const starts = await resolvePlan(context, target, timers, wanted)
   const ended = watchRequest(context, response, 'stream')
   ended.throwIfAborted()
   const follower = new TopicFollower(log, target.topic, starts, {

@@ -55,6 +55,11 @@ export class ConnectionAccount {
     return this.#holder
   }
 
+  /** The connection is closed or evicted, so work for it can stop. */
+  get isEnded(): boolean {
+    return this.#isEnded
+  }
+
   get turn(): string {
     return turnOf(this.#holder)
   }

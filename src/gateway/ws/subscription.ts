@@ -105,7 +105,7 @@ export async function prepareSubscription(
   const location = leaderAddress(ports, asked, address)
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
-  const starts = await resolvePlan(log, target, timers, address.freshnessOf)
+  const starts = await resolvePlan(context, target, timers, address.freshnessOf)
   const { name } = target.topic
   return (connection) =>
     new Flow({

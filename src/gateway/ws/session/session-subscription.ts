@@ -10,7 +10,7 @@ import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'
 import { CURSOR_PREFIX } from '../../follow/start-position.ts'
 import { findTarget } from '../../follow/target.ts'
 import type { Ports } from '../../ports.ts'
-import { logOf, type LookupContext, type RequestContext } from '../../server/context.ts'
+import { type LookupContext, type RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { granted, type Credit, type CreditGrant } from '../credit.ts'
 import { Flow } from '../flow.ts'
@@ -244,7 +244,7 @@ export async function findStart(
   const { topic, isWholeTopic } = target
   const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true
   const found = canLose
-    ? await resolveCursor(logOf(context), target, timers)
-    : { starts: await resolvePlan(logOf(context), target, timers), lostCount: 0 }
+    ? await resolveCursor(context, target, timers)
+    : { starts: await resolvePlan(context, target, timers), lostCount: 0 }
   return { topic, isWholeTopic, ...found }
 }
