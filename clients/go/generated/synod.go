@@ -275,6 +275,24 @@ func (e ErrorCode) Valid() bool {
 	}
 }
 
+// Defines values for FailedProbeOutcome.
+const (
+	DropsLarge FailedProbeOutcome = "drops-large"
+	NoResponse FailedProbeOutcome = "no-response"
+)
+
+// Valid indicates whether the value is a known member of the FailedProbeOutcome enum.
+func (e FailedProbeOutcome) Valid() bool {
+	switch e {
+	case DropsLarge:
+		return true
+	case NoResponse:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for FetchedWhy.
 const (
 	NoRecords      FetchedWhy = "no-records"
@@ -446,10 +464,16 @@ func (e IssuerKind) Valid() bool {
 // Defines values for JwtAlgorithm.
 const (
 	ES256   JwtAlgorithm = "ES256"
+	ES384   JwtAlgorithm = "ES384"
+	ES512   JwtAlgorithm = "ES512"
 	Ed25519 JwtAlgorithm = "Ed25519"
 	EdDSA   JwtAlgorithm = "EdDSA"
 	PS256   JwtAlgorithm = "PS256"
+	PS384   JwtAlgorithm = "PS384"
+	PS512   JwtAlgorithm = "PS512"
 	RS256   JwtAlgorithm = "RS256"
+	RS384   JwtAlgorithm = "RS384"
+	RS512   JwtAlgorithm = "RS512"
 )
 
 // Valid indicates whether the value is a known member of the JwtAlgorithm enum.
@@ -457,13 +481,25 @@ func (e JwtAlgorithm) Valid() bool {
 	switch e {
 	case ES256:
 		return true
+	case ES384:
+		return true
+	case ES512:
+		return true
 	case Ed25519:
 		return true
 	case EdDSA:
 		return true
 	case PS256:
 		return true
+	case PS384:
+		return true
+	case PS512:
+		return true
 	case RS256:
+		return true
+	case RS384:
+		return true
+	case RS512:
 		return true
 	default:
 		return false
@@ -505,12 +541,14 @@ func (e LeadershipReason) Valid() bool {
 
 // Defines values for OperationKind.
 const (
-	DrainBroker   OperationKind = "drain-broker"
-	MoveReplicas  OperationKind = "move-replicas"
-	RemoveBroker  OperationKind = "remove-broker"
-	RepairBroker  OperationKind = "repair-broker"
-	ReplaceStore  OperationKind = "replace-store"
-	UnsafeRecover OperationKind = "unsafe-recover"
+	DrainBroker     OperationKind = "drain-broker"
+	MoveReplicas    OperationKind = "move-replicas"
+	Rebalance       OperationKind = "rebalance"
+	RemoveBroker    OperationKind = "remove-broker"
+	RepairBroker    OperationKind = "repair-broker"
+	ReplaceStore    OperationKind = "replace-store"
+	RestoreReplicas OperationKind = "restore-replicas"
+	UnsafeRecover   OperationKind = "unsafe-recover"
 )
 
 // Valid indicates whether the value is a known member of the OperationKind enum.
@@ -520,11 +558,15 @@ func (e OperationKind) Valid() bool {
 		return true
 	case MoveReplicas:
 		return true
+	case Rebalance:
+		return true
 	case RemoveBroker:
 		return true
 	case RepairBroker:
 		return true
 	case ReplaceStore:
+		return true
+	case RestoreReplicas:
 		return true
 	case UnsafeRecover:
 		return true
@@ -599,6 +641,48 @@ func (e ProblemSideEffects) Valid() bool {
 	}
 }
 
+// Defines values for RecoveryMetadataCopy.
+const (
+	RecoveryMetadataCopyDamaged RecoveryMetadataCopy = "damaged"
+	RecoveryMetadataCopyKept    RecoveryMetadataCopy = "kept"
+	RecoveryMetadataCopyNone    RecoveryMetadataCopy = "none"
+)
+
+// Valid indicates whether the value is a known member of the RecoveryMetadataCopy enum.
+func (e RecoveryMetadataCopy) Valid() bool {
+	switch e {
+	case RecoveryMetadataCopyDamaged:
+		return true
+	case RecoveryMetadataCopyKept:
+		return true
+	case RecoveryMetadataCopyNone:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RecoveryPartitionsCopy.
+const (
+	RecoveryPartitionsCopyDamaged RecoveryPartitionsCopy = "damaged"
+	RecoveryPartitionsCopyKept    RecoveryPartitionsCopy = "kept"
+	RecoveryPartitionsCopyNone    RecoveryPartitionsCopy = "none"
+)
+
+// Valid indicates whether the value is a known member of the RecoveryPartitionsCopy enum.
+func (e RecoveryPartitionsCopy) Valid() bool {
+	switch e {
+	case RecoveryPartitionsCopyDamaged:
+		return true
+	case RecoveryPartitionsCopyKept:
+		return true
+	case RecoveryPartitionsCopyNone:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for ReplicaState.
 const (
 	ReplicaStateLeader      ReplicaState = "leader"
@@ -623,6 +707,39 @@ func (e ReplicaState) Valid() bool {
 	case ReplicaStateSyncing:
 		return true
 	case ReplicaStateUnreachable:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RuleOutcomeKind.
+const (
+	ClaimMissing RuleOutcomeKind = "claim-missing"
+	Matched      RuleOutcomeKind = "matched"
+	NotInLogin   RuleOutcomeKind = "not-in-login"
+	NotWithin    RuleOutcomeKind = "not-within"
+	SubjectUnfit RuleOutcomeKind = "subject-unfit"
+	ValueDiffers RuleOutcomeKind = "value-differs"
+	WrongType    RuleOutcomeKind = "wrong-type"
+)
+
+// Valid indicates whether the value is a known member of the RuleOutcomeKind enum.
+func (e RuleOutcomeKind) Valid() bool {
+	switch e {
+	case ClaimMissing:
+		return true
+	case Matched:
+		return true
+	case NotInLogin:
+		return true
+	case NotWithin:
+		return true
+	case SubjectUnfit:
+		return true
+	case ValueDiffers:
+		return true
+	case WrongType:
 		return true
 	default:
 		return false
@@ -1322,7 +1439,7 @@ type BatchReceipt struct {
 
 // Broker defines model for Broker.
 type Broker struct {
-	// Disk Whether the broker’s disk accepts writes. Omitted for a dead broker.
+	// Disk Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
 	Disk *BrokerDisk `json:"disk,omitempty"`
 
 	// DiskFreeBytes Free space on the disk of the data folder.
@@ -1385,7 +1502,7 @@ type Broker struct {
 	Version string `json:"version"`
 }
 
-// BrokerDisk Whether the broker’s disk accepts writes. Omitted for a dead broker.
+// BrokerDisk Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
 type BrokerDisk string
 
 // BrokerMembership A draining broker receives no new replicas.
@@ -1393,6 +1510,16 @@ type BrokerMembership string
 
 // BrokerState `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
 type BrokerState string
+
+// BrokerHealth defines model for BrokerHealth.
+type BrokerHealth struct {
+	// FailedProbes Its links that carry heartbeats, but not requests. Omitted if that is unknown.
+	FailedProbes *[]FailedProbe `json:"failedProbes,omitempty"`
+
+	// Id The broker’s id.
+	Id     string        `json:"id"`
+	Report *HealthReport `json:"report,omitempty"`
+}
 
 // BrokerList defines model for BrokerList.
 type BrokerList struct {
@@ -1421,6 +1548,9 @@ type Caller struct {
 
 	// Remaining What is left of each limit, at the responding broker.
 	Remaining Remaining `json:"remaining"`
+
+	// Rules For a JWT or a certificate: each rule of its issuer, in order.
+	Rules *[]RuleOutcome `json:"rules,omitempty"`
 }
 
 // ChangedIssuer defines model for ChangedIssuer.
@@ -1428,8 +1558,11 @@ type ChangedIssuer struct {
 	// Algorithms The accepted algorithms. Default: all.
 	Algorithms *[]JwtAlgorithm `json:"algorithms,omitempty"`
 
-	// Audience The `aud` claim must contain this. Required for `jwt`.
-	Audience *string `json:"audience,omitempty"`
+	// Audience A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+	Audience interface{} `json:"audience,omitempty"`
+
+	// AudienceClaim The claim to use instead of `aud`.
+	AudienceClaim *string `json:"audienceClaim,omitempty"`
 
 	// Blocked Subjects whose credentials are rejected.
 	Blocked *[]string `json:"blocked,omitempty"`
@@ -1455,11 +1588,17 @@ type ChangedIssuer struct {
 	// Kind Whether callers show JWTs or client certificates.
 	Kind IssuerKind `json:"kind"`
 
+	// Login Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
+	Login *IssuerLogin `json:"login,omitempty"`
+
 	// Name Your name for the issuer.
 	Name string `json:"name"`
 
 	// Rules All matching rules add their grants.
 	Rules []IssuerRule `json:"rules"`
+
+	// SubjectClaim The claim that names the caller. Default: `sub`.
+	SubjectClaim *string `json:"subjectClaim,omitempty"`
 }
 
 // ChangedKey defines model for ChangedKey.
@@ -1519,6 +1658,13 @@ type Cluster struct {
 	Version string `json:"version"`
 }
 
+// ClusterHealth defines model for ClusterHealth.
+type ClusterHealth struct {
+	// Broker The responding broker.
+	Broker string         `json:"broker"`
+	Items  []BrokerHealth `json:"items"`
+}
+
 // CreatedKey defines model for CreatedKey.
 type CreatedKey struct {
 	// BrokersBehind The change holds at all brokers except these, which are down or did not confirm it in time.
@@ -1548,6 +1694,18 @@ type CreatedKey struct {
 
 // ErrorCode The machine-readable error code.
 type ErrorCode string
+
+// FailedProbe defines model for FailedProbe.
+type FailedProbe struct {
+	// Outcome `drops-large`: a small request passed, and one of 16 KiB did not.
+	Outcome FailedProbeOutcome `json:"outcome"`
+
+	// Peer The broker to which the requests were sent.
+	Peer string `json:"peer"`
+}
+
+// FailedProbeOutcome `drops-large`: a small request passed, and one of 16 KiB did not.
+type FailedProbeOutcome string
 
 // Fetched defines model for Fetched.
 type Fetched struct {
@@ -1917,6 +2075,54 @@ type Health struct {
 // HealthStatus defines model for Health.Status.
 type HealthStatus string
 
+// HealthCertificate defines model for HealthCertificate.
+type HealthCertificate struct {
+	// ExpiresInSeconds Negative after it has expired.
+	ExpiresInSeconds float32 `json:"expiresInSeconds"`
+
+	// Listener `public` or `internal`.
+	Listener string `json:"listener"`
+}
+
+// HealthCondition defines model for HealthCondition.
+type HealthCondition struct {
+	// LastedMs For how long it has lasted.
+	LastedMs int64 `json:"lastedMs"`
+
+	// Message What the broker has found.
+	Message string `json:"message"`
+
+	// Name Such as `disk-slow`. The manual’s page on monitoring lists the names.
+	Name string `json:"name"`
+}
+
+// HealthReport defines model for HealthReport.
+type HealthReport struct {
+	// Certificates Of its ports that have TLS.
+	Certificates []HealthCertificate `json:"certificates"`
+
+	// Conditions Its unhealthy states, except those of peers and links.
+	Conditions []HealthCondition `json:"conditions"`
+
+	// Controller Omitted if the broker reaches none.
+	Controller *string `json:"controller,omitempty"`
+
+	// Encryption How it connects to other brokers: `certificates`, `secret`, `plaintext` or `loopback`.
+	Encryption string `json:"encryption"`
+
+	// Fingerprints Of its cluster secrets. It signs with the first.
+	Fingerprints []string `json:"fingerprints"`
+
+	// Ready Whether its `/readyz` passes.
+	Ready bool `json:"ready"`
+
+	// Reason Why it is not ready.
+	Reason *string `json:"reason,omitempty"`
+
+	// Unheard The members whose heartbeats do not arrive.
+	Unheard []string `json:"unheard"`
+}
+
 // Histogram defines model for Histogram.
 type Histogram struct {
 	// BucketMs The length of a bucket.
@@ -1940,8 +2146,11 @@ type Issuer struct {
 	// Algorithms The accepted algorithms. Default: all.
 	Algorithms *[]JwtAlgorithm `json:"algorithms,omitempty"`
 
-	// Audience The `aud` claim must contain this. Required for `jwt`.
-	Audience *string `json:"audience,omitempty"`
+	// Audience A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+	Audience interface{} `json:"audience,omitempty"`
+
+	// AudienceClaim The claim to use instead of `aud`.
+	AudienceClaim *string `json:"audienceClaim,omitempty"`
 
 	// Blocked Subjects whose credentials are rejected.
 	Blocked *[]string `json:"blocked,omitempty"`
@@ -1967,11 +2176,17 @@ type Issuer struct {
 	// Kind Whether callers show JWTs or client certificates.
 	Kind IssuerKind `json:"kind"`
 
+	// Login Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
+	Login *IssuerLogin `json:"login,omitempty"`
+
 	// Name Your name for the issuer.
 	Name string `json:"name"`
 
 	// Rules All matching rules add their grants.
 	Rules []IssuerRule `json:"rules"`
+
+	// SubjectClaim The claim that names the caller. Default: `sub`.
+	SubjectClaim *string `json:"subjectClaim,omitempty"`
 }
 
 // IssuerKeyStatus The issuer’s keys at the responding broker.
@@ -1994,6 +2209,27 @@ type IssuerList struct {
 	Items []Issuer `json:"items"`
 }
 
+// IssuerLogin Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
+type IssuerLogin struct {
+	// AuthorizationUrl Default: from OpenID discovery at `issuer`.
+	AuthorizationUrl *string `json:"authorizationUrl,omitempty"`
+
+	// ClientId The id of a public client, which has no secret.
+	ClientId string `json:"clientId"`
+
+	// Parameters Further parameters of the authorization request, such as `audience` or `resource`.
+	Parameters *map[string]string `json:"parameters,omitempty"`
+
+	// Scope The scopes to ask for, separated by spaces. Default: `openid`.
+	Scope *string `json:"scope,omitempty"`
+
+	// TokenUrl Default: from OpenID discovery at `issuer`.
+	TokenUrl *string `json:"tokenUrl,omitempty"`
+
+	// UseIdToken Logs in with the ID token instead of the access token.
+	UseIdToken *bool `json:"useIdToken,omitempty"`
+}
+
 // IssuerRule defines model for IssuerRule.
 type IssuerRule struct {
 	// Claim The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.
@@ -2005,8 +2241,8 @@ type IssuerRule struct {
 	// Limits An omitted limit means unlimited.
 	Limits *Limits `json:"limits,omitempty"`
 
-	// Value The exact value, or a prefix followed by `*`. Default: any value.
-	Value *string `json:"value,omitempty"`
+	// Value The exact text, number or boolean, or a prefix followed by `*`. Default: any value.
+	Value interface{} `json:"value,omitempty"`
 
 	// Within The claim lists grants, and each counts if these cover it.
 	Within *[]string `json:"within,omitempty"`
@@ -2017,8 +2253,11 @@ type IssuerSpec struct {
 	// Algorithms The accepted algorithms. Default: all.
 	Algorithms *[]JwtAlgorithm `json:"algorithms,omitempty"`
 
-	// Audience The `aud` claim must contain this. Required for `jwt`.
-	Audience *string `json:"audience,omitempty"`
+	// Audience A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.
+	Audience interface{} `json:"audience,omitempty"`
+
+	// AudienceClaim The claim to use instead of `aud`.
+	AudienceClaim *string `json:"audienceClaim,omitempty"`
 
 	// Blocked Subjects whose credentials are rejected.
 	Blocked *[]string `json:"blocked,omitempty"`
@@ -2041,8 +2280,14 @@ type IssuerSpec struct {
 	// Kind Whether callers show JWTs or client certificates.
 	Kind IssuerKind `json:"kind"`
 
+	// Login Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.
+	Login *IssuerLogin `json:"login,omitempty"`
+
 	// Rules All matching rules add their grants.
 	Rules []IssuerRule `json:"rules"`
+
+	// SubjectClaim The claim that names the caller. Default: `sub`.
+	SubjectClaim *string `json:"subjectClaim,omitempty"`
 }
 
 // JsonWebKeySet The public keys. Brokers then fetch nothing.
@@ -2281,7 +2526,7 @@ type Offsets struct {
 
 // Operation defines model for Operation.
 type Operation struct {
-	// Broker The broker whose replicas are moved, whose store is replaced, or that continues alone.
+	// Broker The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
 	Broker *string `json:"broker,omitempty"`
 
 	// EndedAt Omitted while the operation is running.
@@ -2309,10 +2554,10 @@ type Operation struct {
 	// StepsDone The number of completed steps.
 	StepsDone int64 `json:"stepsDone"`
 
-	// StepsTotal The total number of steps: the replicas of a broker, or the phases of a move.
+	// StepsTotal The total number of steps: partitions, or the phases of a move.
 	StepsTotal int64 `json:"stepsTotal"`
 
-	// Store The store that replaces the lost store, or that continues alone.
+	// Store The store that replaces the lost store, or that ran a recovery.
 	Store *string `json:"store,omitempty"`
 
 	// Topic The name of a topic.
@@ -2577,6 +2822,23 @@ type Rates struct {
 	To time.Time `json:"to"`
 }
 
+// RebalancePlan defines model for RebalancePlan.
+type RebalancePlan struct {
+	Moves []struct {
+		// From The replicas now, preferred leader first.
+		From []string `json:"from"`
+
+		// Partition The partition number, starting at 0.
+		Partition int64 `json:"partition"`
+
+		// To The replicas afterwards, preferred leader first.
+		To []string `json:"to"`
+
+		// Topic The topic, which may be internal.
+		Topic string `json:"topic"`
+	} `json:"moves"`
+}
+
 // Receipt defines model for Receipt.
 type Receipt struct {
 	// Duplicate An earlier attempt was already stored.
@@ -2662,6 +2924,75 @@ type RecordInput struct {
 	Value interface{} `json:"value,omitempty"`
 }
 
+// Recovery defines model for Recovery.
+type Recovery struct {
+	// HealthyCount The number of partitions that have a majority. They lose nothing.
+	HealthyCount int64 `json:"healthyCount"`
+
+	// Lost The brokers that do not respond, or have lost their store.
+	Lost []string `json:"lost"`
+
+	// Metadata Omitted if the metadata has a majority.
+	Metadata *struct {
+		// Broker The broker that continues.
+		Broker string `json:"broker"`
+
+		// Copy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+		Copy RecoveryMetadataCopy `json:"copy"`
+
+		// NextOffset Records below this offset are kept. Later ones may be lost.
+		NextOffset *int64 `json:"nextOffset,omitempty"`
+
+		// UndecidedCount Log entries that are kept although they may never have been acknowledged.
+		UndecidedCount int64 `json:"undecidedCount"`
+
+		// Voters The voters, of which no majority is left.
+		Voters []string `json:"voters"`
+	} `json:"metadata,omitempty"`
+
+	// Operation The operation that records the recovery. Omitted in a dry run.
+	Operation *string `json:"operation,omitempty"`
+
+	// Partitions The partitions without a majority.
+	Partitions []struct {
+		// Broker The broker that continues.
+		Broker string `json:"broker"`
+
+		// Copy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+		Copy RecoveryPartitionsCopy `json:"copy"`
+
+		// NextOffset Records below this offset are kept. Later ones may be lost.
+		NextOffset *int64 `json:"nextOffset,omitempty"`
+
+		// Partition The partition number, starting at 0.
+		Partition int64 `json:"partition"`
+
+		// Topic The topic, which may be internal.
+		Topic string `json:"topic"`
+
+		// UndecidedCount Log entries that are kept although they may never have been acknowledged.
+		UndecidedCount int64 `json:"undecidedCount"`
+
+		// Voters The voters, of which no majority is left.
+		Voters []string `json:"voters"`
+	} `json:"partitions"`
+}
+
+// RecoveryMetadataCopy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+type RecoveryMetadataCopy string
+
+// RecoveryPartitionsCopy `none`: no copy survives, and the partition starts empty. `damaged`: it cannot be recovered.
+type RecoveryPartitionsCopy string
+
+// RecoveryRequest defines model for RecoveryRequest.
+type RecoveryRequest struct {
+	// DryRun Only shows what a recovery would do.
+	DryRun bool `json:"dryRun"`
+
+	// Lost The ids of exactly the brokers that are lost. Only a dry run may omit them.
+	Lost *[]string `json:"lost,omitempty"`
+}
+
 // Remaining What is left of each limit, at the responding broker.
 type Remaining struct {
 	// Partitions Further partitions that it can create.
@@ -2705,6 +3036,21 @@ type Replicas struct {
 	// Brokers The brokers that should hold the partition, preferred leader first.
 	Brokers []string `json:"brokers"`
 }
+
+// RuleOutcome defines model for RuleOutcome.
+type RuleOutcome struct {
+	// Claim The claim that the rule looks at.
+	Claim string `json:"claim"`
+
+	// Detail What the rule gives, or why it gives nothing.
+	Detail string `json:"detail"`
+
+	// Outcome Whether it matched, or why not.
+	Outcome RuleOutcomeKind `json:"outcome"`
+}
+
+// RuleOutcomeKind Whether it matched, or why not.
+type RuleOutcomeKind string
 
 // Settled defines model for Settled.
 type Settled struct {
@@ -3684,6 +4030,9 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
+type RecoverClusterJSONRequestBody = RecoveryRequest
+
 // PutIssuerJSONRequestBody defines body for PutIssuer for application/json ContentType.
 type PutIssuerJSONRequestBody = IssuerSpec
 
@@ -4063,7 +4412,7 @@ type ClientInterface interface {
 
 	// RemoveBroker Remove a broker from the cluster
 	//
-	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 	RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4116,6 +4465,45 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
 	FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetClusterHealth Show what each broker knows about its health
+	//
+	// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+	//
+	// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
+	GetClusterHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PlanRebalance Show what a rebalance would move
+	//
+	// A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+	//
+	// Corresponds with GET /v1/cluster/rebalance (the `PlanRebalance` operationId).
+	PlanRebalance(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// Rebalance Spread replicas and leaders evenly
+	//
+	// Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+	//
+	// Corresponds with POST /v1/cluster/rebalance (the `Rebalance` operationId).
+	Rebalance(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RecoverClusterWithBody Recover from a permanently lost majority
+	//
+	// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+	RecoverClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RecoverCluster Recover from a permanently lost majority
+	//
+	// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+	RecoverCluster(ctx context.Context, body RecoverClusterJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// FinishUpgrade Finish an upgrade
 	//
@@ -4667,6 +5055,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
 	WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetWritable Check whether the broker can store records
+	//
+	// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
+	//
+	// Corresponds with GET /writez (the `GetWritable` operationId).
+	GetWritable(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
 // GetProtectedResource Show where OAuth clients can get a token
@@ -4773,7 +5168,7 @@ func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // RemoveBroker Remove a broker from the cluster
 //
-// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 //
 // Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 func (c *Client) RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -4897,6 +5292,95 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 // Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
 func (c *Client) FollowCluster(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewFollowClusterRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetClusterHealth Show what each broker knows about its health
+//
+// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+//
+// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
+func (c *Client) GetClusterHealth(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetClusterHealthRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PlanRebalance Show what a rebalance would move
+//
+// A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+//
+// Corresponds with GET /v1/cluster/rebalance (the `PlanRebalance` operationId).
+func (c *Client) PlanRebalance(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPlanRebalanceRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// Rebalance Spread replicas and leaders evenly
+//
+// Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+//
+// Corresponds with POST /v1/cluster/rebalance (the `Rebalance` operationId).
+func (c *Client) Rebalance(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRebalanceRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RecoverClusterWithBody Recover from a permanently lost majority
+//
+// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+func (c *Client) RecoverClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRecoverClusterRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RecoverCluster Recover from a permanently lost majority
+//
+// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+func (c *Client) RecoverCluster(ctx context.Context, body RecoverClusterJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRecoverClusterRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -6148,6 +6632,23 @@ func (c *Client) WhoAmI(ctx context.Context, reqEditors ...RequestEditorFn) (*ht
 	return c.Client.Do(req)
 }
 
+// GetWritable Check whether the broker can store records
+//
+// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
+//
+// Corresponds with GET /writez (the `GetWritable` operationId).
+func (c *Client) GetWritable(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetWritableRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // NewGetProtectedResourceRequest constructs an http.Request for the GetProtectedResource method
 func NewGetProtectedResourceRequest(server string) (*http.Request, error) {
 	var err error
@@ -6645,6 +7146,127 @@ func NewFollowClusterRequest(server string, params *FollowClusterParams) (*http.
 		}
 
 	}
+
+	return req, nil
+}
+
+// NewGetClusterHealthRequest constructs an http.Request for the GetClusterHealth method
+func NewGetClusterHealthRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/health")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewPlanRebalanceRequest constructs an http.Request for the PlanRebalance method
+func NewPlanRebalanceRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/rebalance")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewRebalanceRequest constructs an http.Request for the Rebalance method
+func NewRebalanceRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/rebalance")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewRecoverClusterRequest calls the generic RecoverCluster builder with application/json body
+func NewRecoverClusterRequest(server string, body RecoverClusterJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRecoverClusterRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRecoverClusterRequestWithBody constructs an http.Request for the RecoverCluster method, with any body, and a specified content type
+func NewRecoverClusterRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/recovery")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -10531,6 +11153,33 @@ func NewWhoAmIRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewGetWritableRequest constructs an http.Request for the GetWritable method
+func NewGetWritableRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/writez")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 func (c *Client) applyEditors(ctx context.Context, req *http.Request, additionalEditors []RequestEditorFn) error {
 	for _, r := range c.RequestEditors {
 		if err := r(ctx, req); err != nil {
@@ -10631,7 +11280,7 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveBrokerWithResponse Remove a broker from the cluster
 	//
-	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -10700,6 +11349,51 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/cluster/events (the `FollowCluster` operationId).
 	FollowClusterWithResponse(ctx context.Context, params *FollowClusterParams, reqEditors ...RequestEditorFn) (*FollowClusterResponse, error)
+
+	// GetClusterHealthWithResponse Show what each broker knows about its health
+	//
+	// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
+	GetClusterHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterHealthResponse, error)
+
+	// PlanRebalanceWithResponse Show what a rebalance would move
+	//
+	// A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/cluster/rebalance (the `PlanRebalance` operationId).
+	PlanRebalanceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*PlanRebalanceResponse, error)
+
+	// RebalanceWithResponse Spread replicas and leaders evenly
+	//
+	// Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/rebalance (the `Rebalance` operationId).
+	RebalanceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*RebalanceResponse, error)
+
+	// RecoverClusterWithBodyWithResponse Recover from a permanently lost majority
+	//
+	// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+	RecoverClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RecoverClusterResponse, error)
+
+	// RecoverClusterWithResponse Recover from a permanently lost majority
+	//
+	// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+	RecoverClusterWithResponse(ctx context.Context, body RecoverClusterJSONRequestBody, reqEditors ...RequestEditorFn) (*RecoverClusterResponse, error)
 
 	// FinishUpgradeWithResponse Finish an upgrade
 	//
@@ -11321,6 +12015,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /v1/whoami (the `WhoAmI` operationId).
 	WhoAmIWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*WhoAmIResponse, error)
+
+	// GetWritableWithResponse Check whether the broker can store records
+	//
+	// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /writez (the `GetWritable` operationId).
+	GetWritableWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetWritableResponse, error)
 }
 
 // GetProtectedResourceResponse200Headers the declared response headers of an HTTP 200 response for GetProtectedResource
@@ -12587,6 +13290,427 @@ func (r FollowClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r FollowClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// GetClusterHealthResponse200Headers the declared response headers of an HTTP 200 response for GetClusterHealth
+type GetClusterHealthResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type GetClusterHealthResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ClusterHealth
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetClusterHealthResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetClusterHealthResponse) GetJSON200() *ClusterHealth {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetClusterHealthResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r GetClusterHealthResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetClusterHealthResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r GetClusterHealthResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetClusterHealthResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetClusterHealthResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetClusterHealthResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetClusterHealthResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetClusterHealthResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PlanRebalanceResponse200Headers the declared response headers of an HTTP 200 response for PlanRebalance
+type PlanRebalanceResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type PlanRebalanceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *RebalancePlan
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PlanRebalanceResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PlanRebalanceResponse) GetJSON200() *RebalancePlan {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PlanRebalanceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PlanRebalanceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PlanRebalanceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PlanRebalanceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PlanRebalanceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RebalanceResponse202Headers the declared response headers of an HTTP 202 response for Rebalance
+type RebalanceResponse202Headers struct {
+	Location    string
+	RequestId   string
+	SynodBroker string
+}
+
+type RebalanceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON202 the response for an HTTP 202 `application/json` response
+	JSON202 *Operation
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers202 the parsed response headers for an HTTP 202 response
+	Headers202 *RebalanceResponse202Headers
+}
+
+// GetJSON202 returns the response for an HTTP 202 `application/json` response
+func (r RebalanceResponse) GetJSON202() *Operation {
+	return r.JSON202
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RebalanceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RebalanceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RebalanceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RebalanceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RebalanceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RecoverClusterResponse200Headers the declared response headers of an HTTP 200 response for RecoverCluster
+type RecoverClusterResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type RecoverClusterResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Recovery
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RecoverClusterResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RecoverClusterResponse) GetJSON200() *Recovery {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RecoverClusterResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RecoverClusterResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RecoverClusterResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RecoverClusterResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RecoverClusterResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -18887,6 +20011,93 @@ func (r WhoAmIResponse) ContentType() string {
 	return ""
 }
 
+// GetWritableResponse200Headers the declared response headers of an HTTP 200 response for GetWritable
+type GetWritableResponse200Headers struct {
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
+}
+
+// GetWritableResponse503Headers the declared response headers of an HTTP 503 response for GetWritable
+type GetWritableResponse503Headers struct {
+	RequestId    string
+	SynodBroker  string
+	SynodCluster string
+}
+
+type GetWritableResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Health
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// JSON503 the response for an HTTP 503 `application/json` response
+	JSON503 *Health
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetWritableResponse200Headers
+	// Headers503 the parsed response headers for an HTTP 503 response
+	Headers503 *GetWritableResponse503Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetWritableResponse) GetJSON200() *Health {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r GetWritableResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r GetWritableResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetJSON503 returns the response for an HTTP 503 `application/json` response
+func (r GetWritableResponse) GetJSON503() *Health {
+	return r.JSON503
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetWritableResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetWritableResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetWritableResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetWritableResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetWritableResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetProtectedResourceWithResponse Show where OAuth clients can get a token
 //
 // Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
@@ -18979,7 +20190,7 @@ func (c *ClientWithResponses) ListBrokersWithResponse(ctx context.Context, reqEd
 
 // RemoveBrokerWithResponse Remove a broker from the cluster
 //
-// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -19095,6 +20306,81 @@ func (c *ClientWithResponses) FollowClusterWithResponse(ctx context.Context, par
 		return nil, err
 	}
 	return ParseFollowClusterResponse(rsp)
+}
+
+// GetClusterHealthWithResponse Show what each broker knows about its health
+//
+// Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. `synod doctor` compares and explains the views. Needs `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/cluster/health (the `GetClusterHealth` operationId).
+func (c *ClientWithResponses) GetClusterHealthWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterHealthResponse, error) {
+	rsp, err := c.GetClusterHealth(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetClusterHealthResponse(rsp)
+}
+
+// PlanRebalanceWithResponse Show what a rebalance would move
+//
+// A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/cluster/rebalance (the `PlanRebalance` operationId).
+func (c *ClientWithResponses) PlanRebalanceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*PlanRebalanceResponse, error) {
+	rsp, err := c.PlanRebalance(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePlanRebalanceResponse(rsp)
+}
+
+// RebalanceWithResponse Spread replicas and leaders evenly
+//
+// Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/rebalance (the `Rebalance` operationId).
+func (c *ClientWithResponses) RebalanceWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*RebalanceResponse, error) {
+	rsp, err := c.Rebalance(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRebalanceResponse(rsp)
+}
+
+// RecoverClusterWithBodyWithResponse Recover from a permanently lost majority
+//
+// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+func (c *ClientWithResponses) RecoverClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RecoverClusterResponse, error) {
+	rsp, err := c.RecoverClusterWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRecoverClusterResponse(rsp)
+}
+
+// RecoverClusterWithResponse Recover from a permanently lost majority
+//
+// Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/recovery (the `RecoverCluster` operationId).
+func (c *ClientWithResponses) RecoverClusterWithResponse(ctx context.Context, body RecoverClusterJSONRequestBody, reqEditors ...RequestEditorFn) (*RecoverClusterResponse, error) {
+	rsp, err := c.RecoverCluster(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRecoverClusterResponse(rsp)
 }
 
 // FinishUpgradeWithResponse Finish an upgrade
@@ -20130,6 +21416,21 @@ func (c *ClientWithResponses) WhoAmIWithResponse(ctx context.Context, reqEditors
 		return nil, err
 	}
 	return ParseWhoAmIResponse(rsp)
+}
+
+// GetWritableWithResponse Check whether the broker can store records
+//
+// The probe for load balancers. It passes if the broker is ready, has working links to a majority whose disks respond, and reaches a disk that is not full. A single partition may still lack its own majority.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /writez (the `GetWritable` operationId).
+func (c *ClientWithResponses) GetWritableWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetWritableResponse, error) {
+	rsp, err := c.GetWritable(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetWritableResponse(rsp)
 }
 
 // ParseGetProtectedResourceResponse parses an HTTP response from a GetProtectedResourceWithResponse call
@@ -21409,6 +22710,421 @@ func ParseFollowClusterResponse(rsp *http.Response) (*FollowClusterResponse, err
 	switch {
 	case rsp.StatusCode == 200:
 		var headers FollowClusterResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetClusterHealthResponse parses an HTTP response from a GetClusterHealthWithResponse call
+func ParseGetClusterHealthResponse(rsp *http.Response) (*GetClusterHealthResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetClusterHealthResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ClusterHealth
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetClusterHealthResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePlanRebalanceResponse parses an HTTP response from a PlanRebalanceWithResponse call
+func ParsePlanRebalanceResponse(rsp *http.Response) (*PlanRebalanceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PlanRebalanceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest RebalancePlan
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PlanRebalanceResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRebalanceResponse parses an HTTP response from a RebalanceWithResponse call
+func ParseRebalanceResponse(rsp *http.Response) (*RebalanceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RebalanceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
+		var dest Operation
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON202 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 202:
+		var headers RebalanceResponse202Headers
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = value
+		}
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers202 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRecoverClusterResponse parses an HTTP response from a RecoverClusterWithResponse call
+func ParseRecoverClusterResponse(rsp *http.Response) (*RecoverClusterResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RecoverClusterResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Recovery
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RecoverClusterResponse200Headers
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -28222,6 +29938,111 @@ func ParseWhoAmIResponse(rsp *http.Response) (*WhoAmIResponse, error) {
 			headers.SynodBroker = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetWritableResponse parses an HTTP response from a GetWritableWithResponse call
+func ParseGetWritableResponse(rsp *http.Response) (*GetWritableResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetWritableResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Health
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Health
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetWritableResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
+		}
+		response.Headers200 = &headers
+	case rsp.StatusCode == 503:
+		var headers GetWritableResponse503Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		if values := rsp.Header.Values("Synod-Cluster"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Cluster", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodCluster = value
+		}
+		response.Headers503 = &headers
 	}
 
 	return response, nil

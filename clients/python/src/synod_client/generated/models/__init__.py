@@ -32,6 +32,7 @@ from .broker_event import BrokerEvent
 from .broker_event_cause import BrokerEventCause
 from .broker_event_state import BrokerEventState
 from .broker_event_type import BrokerEventType
+from .broker_health import BrokerHealth
 from .broker_lag import BrokerLag
 from .broker_list import BrokerList
 from .broker_membership import BrokerMembership
@@ -41,6 +42,7 @@ from .changed_issuer import ChangedIssuer
 from .changed_key import ChangedKey
 from .cluster import Cluster
 from .cluster_dev import ClusterDev
+from .cluster_health import ClusterHealth
 from .controller_event import ControllerEvent
 from .controller_event_reason import ControllerEventReason
 from .controller_event_type import ControllerEventType
@@ -56,6 +58,8 @@ from .events_frame import EventsFrame
 from .events_frame_type import EventsFrameType
 from .expiring_frame import ExpiringFrame
 from .expiring_frame_type import ExpiringFrameType
+from .failed_probe import FailedProbe
+from .failed_probe_outcome import FailedProbeOutcome
 from .feed_event import FeedEvent
 from .fetch_next_mode import FetchNextMode
 from .fetch_records_mode import FetchRecordsMode
@@ -94,6 +98,9 @@ from .group_status_blocked_by import GroupStatusBlockedBy
 from .group_summary import GroupSummary
 from .group_summary_blocked_by import GroupSummaryBlockedBy
 from .health import Health
+from .health_certificate import HealthCertificate
+from .health_condition import HealthCondition
+from .health_report import HealthReport
 from .health_status import HealthStatus
 from .heartbeat_frame import HeartbeatFrame
 from .heartbeat_frame_type import HeartbeatFrameType
@@ -105,6 +112,8 @@ from .issuer import Issuer
 from .issuer_key_status import IssuerKeyStatus
 from .issuer_kind import IssuerKind
 from .issuer_list import IssuerList
+from .issuer_login import IssuerLogin
+from .issuer_login_parameters import IssuerLoginParameters
 from .issuer_rule import IssuerRule
 from .issuer_spec import IssuerSpec
 from .json_web_key_set import JsonWebKeySet
@@ -177,6 +186,8 @@ from .read_record_consistency import ReadRecordConsistency
 from .read_record_redirect import ReadRecordRedirect
 from .read_topic_consistency import ReadTopicConsistency
 from .read_topic_redirect import ReadTopicRedirect
+from .rebalance_plan import RebalancePlan
+from .rebalance_plan_moves_item import RebalancePlanMovesItem
 from .receipt import Receipt
 from .record import Record
 from .record_headers import RecordHeaders
@@ -186,6 +197,12 @@ from .record_input_headers import RecordInputHeaders
 from .record_input_headers_base_64 import RecordInputHeadersBase64
 from .records_frame import RecordsFrame
 from .records_frame_type import RecordsFrameType
+from .recovery import Recovery
+from .recovery_metadata import RecoveryMetadata
+from .recovery_metadata_copy import RecoveryMetadataCopy
+from .recovery_partitions_item import RecoveryPartitionsItem
+from .recovery_partitions_item_copy import RecoveryPartitionsItemCopy
+from .recovery_request import RecoveryRequest
 from .release_frame import ReleaseFrame
 from .release_frame_type import ReleaseFrameType
 from .released_partition import ReleasedPartition
@@ -205,6 +222,8 @@ from .revoked_frame_reason import RevokedFrameReason
 from .revoked_frame_type import RevokedFrameType
 from .revoking_frame import RevokingFrame
 from .revoking_frame_type import RevokingFrameType
+from .rule_outcome import RuleOutcome
+from .rule_outcome_kind import RuleOutcomeKind
 from .seek_frame import SeekFrame
 from .seek_frame_type import SeekFrameType
 from .session_credit import SessionCredit
@@ -318,6 +337,7 @@ __all__ = (
     "BrokerEventCause",
     "BrokerEventState",
     "BrokerEventType",
+    "BrokerHealth",
     "BrokerLag",
     "BrokerList",
     "BrokerMembership",
@@ -327,6 +347,7 @@ __all__ = (
     "ChangedKey",
     "Cluster",
     "ClusterDev",
+    "ClusterHealth",
     "ControllerEvent",
     "ControllerEventReason",
     "ControllerEventType",
@@ -342,6 +363,8 @@ __all__ = (
     "EventsFrameType",
     "ExpiringFrame",
     "ExpiringFrameType",
+    "FailedProbe",
+    "FailedProbeOutcome",
     "FeedEvent",
     "FetchNextMode",
     "FetchRecordsMode",
@@ -380,6 +403,9 @@ __all__ = (
     "GroupSummary",
     "GroupSummaryBlockedBy",
     "Health",
+    "HealthCertificate",
+    "HealthCondition",
+    "HealthReport",
     "HealthStatus",
     "HeartbeatFrame",
     "HeartbeatFrameType",
@@ -391,6 +417,8 @@ __all__ = (
     "IssuerKeyStatus",
     "IssuerKind",
     "IssuerList",
+    "IssuerLogin",
+    "IssuerLoginParameters",
     "IssuerRule",
     "IssuerSpec",
     "JsonWebKeySet",
@@ -463,6 +491,8 @@ __all__ = (
     "ReadRecordRedirect",
     "ReadTopicConsistency",
     "ReadTopicRedirect",
+    "RebalancePlan",
+    "RebalancePlanMovesItem",
     "Receipt",
     "Record",
     "RecordHeaders",
@@ -472,6 +502,12 @@ __all__ = (
     "RecordInputHeadersBase64",
     "RecordsFrame",
     "RecordsFrameType",
+    "Recovery",
+    "RecoveryMetadata",
+    "RecoveryMetadataCopy",
+    "RecoveryPartitionsItem",
+    "RecoveryPartitionsItemCopy",
+    "RecoveryRequest",
     "ReleaseFrame",
     "ReleaseFrameType",
     "ReleasedPartition",
@@ -491,6 +527,8 @@ __all__ = (
     "RevokedFrameType",
     "RevokingFrame",
     "RevokingFrameType",
+    "RuleOutcome",
+    "RuleOutcomeKind",
     "SeekFrame",
     "SeekFrameType",
     "SessionCredit",

@@ -32,7 +32,7 @@ class Broker:
         state (BrokerState): `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
         url (str): The broker’s URL for clients.
         version (str):
-        disk (BrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted for a dead broker.
+        disk (BrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
         disk_free_bytes (int | Unset): Free space on the disk of the data folder.
         disk_size_bytes (int | Unset): The size of that disk.
         lag (BrokerLag | Unset): The lag of this broker’s slowest replica, among the partitions that the responding

@@ -12,6 +12,7 @@ from ..types import UNSET, Unset
 if TYPE_CHECKING:
     from ..models.limits import Limits
     from ..models.remaining import Remaining
+    from ..models.rule_outcome import RuleOutcome
 
 
 T = TypeVar("T", bound="Caller")
@@ -28,6 +29,7 @@ class Caller:
         principal (str): Identifies the caller in the audit log. Example: key:KijqdREQEUr1.
         remaining (Remaining): What is left of each limit, at the responding broker.
         expires_at (datetime.datetime | Unset): When the credentials expire. Example: 2026-01-31 12:00:00+00:00.
+        rules (list[RuleOutcome] | Unset): For a JWT or a certificate: each rule of its issuer, in order.
     """
 
     grants: list[str]
@@ -37,6 +39,7 @@ class Caller:
     principal: str
     remaining: Remaining
     expires_at: datetime.datetime | Unset = UNSET
+    rules: list[RuleOutcome] | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -56,6 +59,13 @@ class Caller:
         if not isinstance(self.expires_at, Unset):
             expires_at = self.expires_at.isoformat()
 
+        rules: list[dict[str, Any]] | Unset = UNSET
+        if not isinstance(self.rules, Unset):
+            rules = []
+            for rules_item_data in self.rules:
+                rules_item = rules_item_data.to_dict()
+                rules.append(rules_item)
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
@@ -70,6 +80,8 @@ class Caller:
         )
         if expires_at is not UNSET:
             field_dict["expiresAt"] = expires_at
+        if rules is not UNSET:
+            field_dict["rules"] = rules
 
         return field_dict
 
@@ -77,6 +89,7 @@ class Caller:
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.limits import Limits
         from ..models.remaining import Remaining
+        from ..models.rule_outcome import RuleOutcome
 
         d = dict(src_dict)
         grants = cast(list[str], d.pop("grants"))
@@ -98,6 +111,15 @@ class Caller:
         else:
             expires_at = datetime.datetime.fromisoformat(_expires_at)
 
+        _rules = d.pop("rules", UNSET)
+        rules: list[RuleOutcome] | Unset = UNSET
+        if _rules is not UNSET:
+            rules = []
+            for rules_item_data in _rules:
+                rules_item = RuleOutcome.from_dict(rules_item_data)
+
+                rules.append(rules_item)
+
         caller = cls(
             grants=grants,
             is_open=is_open,
@@ -106,6 +128,7 @@ class Caller:
             principal=principal,
             remaining=remaining,
             expires_at=expires_at,
+            rules=rules,
         )
 
         caller.additional_properties = d

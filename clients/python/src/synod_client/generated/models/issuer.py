@@ -13,6 +13,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.issuer_key_status import IssuerKeyStatus
+    from ..models.issuer_login import IssuerLogin
     from ..models.issuer_rule import IssuerRule
     from ..models.json_web_key_set import JsonWebKeySet
 
@@ -28,7 +29,9 @@ class Issuer:
         name (str): Your name for the issuer. Example: backend.
         rules (list[IssuerRule]): All matching rules add their grants.
         algorithms (list[JwtAlgorithm] | Unset): The accepted algorithms. Default: all.
-        audience (str | Unset): The `aud` claim must contain this. Required for `jwt`.
+        audience (Any | Unset): A text, or a list of texts. The `aud` claim must contain one of them. Required for
+            `jwt`.
+        audience_claim (str | Unset): The claim to use instead of `aud`.
         blocked (list[str] | Unset): Subjects whose credentials are rejected.
         ca (str | Unset): The certificate of a private CA for fetching the keys, in PEM.
         issued_after (datetime.datetime | Unset): Credentials that were issued earlier are rejected. Example: 2026-01-31
@@ -37,13 +40,17 @@ class Issuer:
         jwks (JsonWebKeySet | Unset): The public keys. Brokers then fetch nothing.
         jwks_url (str | Unset): Where to fetch the keys. Default: OpenID discovery at `issuer`.
         key_status (IssuerKeyStatus | Unset): The issuer’s keys at the responding broker.
+        login (IssuerLogin | Unset): Lets the console log in at the issuer, with the redirect URI
+            `/console/login/{issuer}`. Anyone can read these settings.
+        subject_claim (str | Unset): The claim that names the caller. Default: `sub`.
     """
 
     kind: IssuerKind
     name: str
     rules: list[IssuerRule]
     algorithms: list[JwtAlgorithm] | Unset = UNSET
-    audience: str | Unset = UNSET
+    audience: Any | Unset = UNSET
+    audience_claim: str | Unset = UNSET
     blocked: list[str] | Unset = UNSET
     ca: str | Unset = UNSET
     issued_after: datetime.datetime | Unset = UNSET
@@ -51,6 +58,8 @@ class Issuer:
     jwks: JsonWebKeySet | Unset = UNSET
     jwks_url: str | Unset = UNSET
     key_status: IssuerKeyStatus | Unset = UNSET
+    login: IssuerLogin | Unset = UNSET
+    subject_claim: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -71,6 +80,8 @@ class Issuer:
                 algorithms.append(algorithms_item)
 
         audience = self.audience
+
+        audience_claim = self.audience_claim
 
         blocked: list[str] | Unset = UNSET
         if not isinstance(self.blocked, Unset):
@@ -94,6 +105,12 @@ class Issuer:
         if not isinstance(self.key_status, Unset):
             key_status = self.key_status.to_dict()
 
+        login: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.login, Unset):
+            login = self.login.to_dict()
+
+        subject_claim = self.subject_claim
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
@@ -107,6 +124,8 @@ class Issuer:
             field_dict["algorithms"] = algorithms
         if audience is not UNSET:
             field_dict["audience"] = audience
+        if audience_claim is not UNSET:
+            field_dict["audienceClaim"] = audience_claim
         if blocked is not UNSET:
             field_dict["blocked"] = blocked
         if ca is not UNSET:
@@ -121,12 +140,17 @@ class Issuer:
             field_dict["jwksUrl"] = jwks_url
         if key_status is not UNSET:
             field_dict["keyStatus"] = key_status
+        if login is not UNSET:
+            field_dict["login"] = login
+        if subject_claim is not UNSET:
+            field_dict["subjectClaim"] = subject_claim
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.issuer_key_status import IssuerKeyStatus
+        from ..models.issuer_login import IssuerLogin
         from ..models.issuer_rule import IssuerRule
         from ..models.json_web_key_set import JsonWebKeySet
 
@@ -152,6 +176,8 @@ class Issuer:
                 algorithms.append(algorithms_item)
 
         audience = d.pop("audience", UNSET)
+
+        audience_claim = d.pop("audienceClaim", UNSET)
 
         blocked = cast(list[str], d.pop("blocked", UNSET))
 
@@ -182,12 +208,22 @@ class Issuer:
         else:
             key_status = IssuerKeyStatus.from_dict(_key_status)
 
+        _login = d.pop("login", UNSET)
+        login: IssuerLogin | Unset
+        if isinstance(_login, Unset):
+            login = UNSET
+        else:
+            login = IssuerLogin.from_dict(_login)
+
+        subject_claim = d.pop("subjectClaim", UNSET)
+
         issuer = cls(
             kind=kind,
             name=name,
             rules=rules,
             algorithms=algorithms,
             audience=audience,
+            audience_claim=audience_claim,
             blocked=blocked,
             ca=ca,
             issued_after=issued_after,
@@ -195,6 +231,8 @@ class Issuer:
             jwks=jwks,
             jwks_url=jwks_url,
             key_status=key_status,
+            login=login,
+            subject_claim=subject_claim,
         )
 
         issuer.additional_properties = d

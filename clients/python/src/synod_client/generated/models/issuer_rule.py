@@ -21,14 +21,14 @@ class IssuerRule:
         claim (str): The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.
         grants (list[str] | Unset): What a matching caller may do. `{sub}` stands for its subject.
         limits (Limits | Unset): An omitted limit means unlimited.
-        value (str | Unset): The exact value, or a prefix followed by `*`. Default: any value.
+        value (Any | Unset): The exact text, number or boolean, or a prefix followed by `*`. Default: any value.
         within (list[str] | Unset): The claim lists grants, and each counts if these cover it.
     """
 
     claim: str
     grants: list[str] | Unset = UNSET
     limits: Limits | Unset = UNSET
-    value: str | Unset = UNSET
+    value: Any | Unset = UNSET
     within: list[str] | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:

@@ -11,6 +11,7 @@ from ..models.jwt_algorithm import JwtAlgorithm
 from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
+    from ..models.issuer_login import IssuerLogin
     from ..models.issuer_rule import IssuerRule
     from ..models.json_web_key_set import JsonWebKeySet
 
@@ -25,7 +26,9 @@ class IssuerSpec:
         kind (IssuerKind): Whether callers show JWTs or client certificates.
         rules (list[IssuerRule]): All matching rules add their grants.
         algorithms (list[JwtAlgorithm] | Unset): The accepted algorithms. Default: all.
-        audience (str | Unset): The `aud` claim must contain this. Required for `jwt`.
+        audience (Any | Unset): A text, or a list of texts. The `aud` claim must contain one of them. Required for
+            `jwt`.
+        audience_claim (str | Unset): The claim to use instead of `aud`.
         blocked (list[str] | Unset): Subjects whose credentials are rejected.
         ca (str | Unset): The certificate of a private CA for fetching the keys, in PEM.
         issued_after (datetime.datetime | Unset): Credentials that were issued earlier are rejected. Example: 2026-01-31
@@ -33,18 +36,24 @@ class IssuerSpec:
         issuer (str | Unset): The `iss` claim of its JWTs. Required for `jwt`.
         jwks (JsonWebKeySet | Unset): The public keys. Brokers then fetch nothing.
         jwks_url (str | Unset): Where to fetch the keys. Default: OpenID discovery at `issuer`.
+        login (IssuerLogin | Unset): Lets the console log in at the issuer, with the redirect URI
+            `/console/login/{issuer}`. Anyone can read these settings.
+        subject_claim (str | Unset): The claim that names the caller. Default: `sub`.
     """
 
     kind: IssuerKind
     rules: list[IssuerRule]
     algorithms: list[JwtAlgorithm] | Unset = UNSET
-    audience: str | Unset = UNSET
+    audience: Any | Unset = UNSET
+    audience_claim: str | Unset = UNSET
     blocked: list[str] | Unset = UNSET
     ca: str | Unset = UNSET
     issued_after: datetime.datetime | Unset = UNSET
     issuer: str | Unset = UNSET
     jwks: JsonWebKeySet | Unset = UNSET
     jwks_url: str | Unset = UNSET
+    login: IssuerLogin | Unset = UNSET
+    subject_claim: str | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         kind = self.kind.value
@@ -62,6 +71,8 @@ class IssuerSpec:
                 algorithms.append(algorithms_item)
 
         audience = self.audience
+
+        audience_claim = self.audience_claim
 
         blocked: list[str] | Unset = UNSET
         if not isinstance(self.blocked, Unset):
@@ -81,6 +92,12 @@ class IssuerSpec:
 
         jwks_url = self.jwks_url
 
+        login: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.login, Unset):
+            login = self.login.to_dict()
+
+        subject_claim = self.subject_claim
+
         field_dict: dict[str, Any] = {}
 
         field_dict.update(
@@ -93,6 +110,8 @@ class IssuerSpec:
             field_dict["algorithms"] = algorithms
         if audience is not UNSET:
             field_dict["audience"] = audience
+        if audience_claim is not UNSET:
+            field_dict["audienceClaim"] = audience_claim
         if blocked is not UNSET:
             field_dict["blocked"] = blocked
         if ca is not UNSET:
@@ -105,11 +124,16 @@ class IssuerSpec:
             field_dict["jwks"] = jwks
         if jwks_url is not UNSET:
             field_dict["jwksUrl"] = jwks_url
+        if login is not UNSET:
+            field_dict["login"] = login
+        if subject_claim is not UNSET:
+            field_dict["subjectClaim"] = subject_claim
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.issuer_login import IssuerLogin
         from ..models.issuer_rule import IssuerRule
         from ..models.json_web_key_set import JsonWebKeySet
 
@@ -134,6 +158,8 @@ class IssuerSpec:
 
         audience = d.pop("audience", UNSET)
 
+        audience_claim = d.pop("audienceClaim", UNSET)
+
         blocked = cast(list[str], d.pop("blocked", UNSET))
 
         ca = d.pop("ca", UNSET)
@@ -156,17 +182,29 @@ class IssuerSpec:
 
         jwks_url = d.pop("jwksUrl", UNSET)
 
+        _login = d.pop("login", UNSET)
+        login: IssuerLogin | Unset
+        if isinstance(_login, Unset):
+            login = UNSET
+        else:
+            login = IssuerLogin.from_dict(_login)
+
+        subject_claim = d.pop("subjectClaim", UNSET)
+
         issuer_spec = cls(
             kind=kind,
             rules=rules,
             algorithms=algorithms,
             audience=audience,
+            audience_claim=audience_claim,
             blocked=blocked,
             ca=ca,
             issued_after=issued_after,
             issuer=issuer,
             jwks=jwks,
             jwks_url=jwks_url,
+            login=login,
+            subject_claim=subject_claim,
         )
 
         return issuer_spec

@@ -23,8 +23,8 @@ class Operation:
         started_at (datetime.datetime): When the operation was requested. Example: 2026-01-31 12:00:00+00:00.
         state (OperationState):
         steps_done (int): The number of completed steps.
-        steps_total (int): The total number of steps: the replicas of a broker, or the phases of a move.
-        broker (str | Unset): The broker whose replicas are moved, whose store is replaced, or that continues alone.
+        steps_total (int): The total number of steps: partitions, or the phases of a move.
+        broker (str | Unset): The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
             Example: 1.
         ended_at (datetime.datetime | Unset): Omitted while the operation is running. Example: 2026-01-31
             12:00:00+00:00.
@@ -32,7 +32,7 @@ class Operation:
         problem (str | Unset): Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the
             operator, and the data that may be lost.
         replicas (list[str] | Unset): The target replicas, preferred leader first.
-        store (str | Unset): The store that replaces the lost store, or that continues alone.
+        store (str | Unset): The store that replaces the lost store, or that ran a recovery.
         topic (str | Unset): The name of a topic. Example: orders.
     """
 

@@ -30,7 +30,8 @@ class SnapshotBroker:
         voter (bool): Whether the broker votes on the metadata.
         cause (SnapshotBrokerCause | Unset): `started`: a new process runs. `process-ended`: its port refuses
             connections. `silent`: it does not respond, and may be paused or cut off.
-        disk (SnapshotBrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted for a dead broker.
+        disk (SnapshotBrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted while its heartbeats do not
+            arrive.
         since (datetime.datetime | Unset): When the broker entered this state, if that is known. Example: 2026-01-31
             12:00:00+00:00.
     """

@@ -117,7 +117,7 @@ def sync_detailed(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas. Needs `operate`.
+    If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -153,7 +153,7 @@ def sync(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas. Needs `operate`.
+    If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -184,7 +184,7 @@ async def asyncio_detailed(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas. Needs `operate`.
+    If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -218,7 +218,7 @@ async def asyncio(
 
      Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
     `force`: its partitions recover from their other replicas, which requires a live majority of each.
-    If no spare broker exists, they keep fewer replicas. Needs `operate`.
+    If no spare broker exists, they have fewer replicas until one joins. Needs `operate`.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -117,6 +117,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BinaryRecordsFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Broker.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerEvent.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerHealth.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerLag.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.BrokerList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Caller.CustomTypeAdapterFactory());
@@ -124,6 +125,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Cluster.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterDev.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterHealth.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ControllerEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreatedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreditFrame.CustomTypeAdapterFactory());
@@ -131,6 +133,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ErrorFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EventsFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ExpiringFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.FailedProbe.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.FeedEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Fetched.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GoawayFrame.CustomTypeAdapterFactory());
@@ -152,11 +155,15 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupStatus.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSummary.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Health.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HealthCertificate.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HealthCondition.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HealthReport.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HeartbeatFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Histogram.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Issuer.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerKeyStatus.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerList.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerLogin.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerRule.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.IssuerSpec.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.JsonWebKeySet.CustomTypeAdapterFactory());
@@ -195,10 +202,16 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ProtectedResource.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RateSeries.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Rates.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RebalancePlan.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RebalancePlanMovesInner.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Receipt.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Record.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordInput.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordsFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Recovery.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecoveryMetadata.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecoveryPartitionsInner.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecoveryRequest.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ReleaseFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ReleasedPartition.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Remaining.CustomTypeAdapterFactory());
@@ -208,6 +221,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ResetFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RevokedFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RevokingFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RuleOutcome.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SeekFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SessionCredit.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SessionGroup.CustomTypeAdapterFactory());

@@ -241,7 +241,7 @@ public class Broker {
   private StageLatencies latency;
 
   /**
-   * Whether the broker’s disk accepts writes. Omitted for a dead broker.
+   * Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
    */
   @JsonAdapter(DiskEnum.Adapter.class)
   public enum DiskEnum {
@@ -611,7 +611,7 @@ public class Broker {
   }
 
   /**
-   * Whether the broker’s disk accepts writes. Omitted for a dead broker.
+   * Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
    * @return disk
    */
   @javax.annotation.Nullable

@@ -21,6 +21,7 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.Limits;
 import dev.synod.client.generated.model.Remaining;
+import dev.synod.client.generated.model.RuleOutcome;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -90,6 +91,11 @@ public class Caller {
   @SerializedName(SERIALIZED_NAME_EXPIRES_AT)
   @javax.annotation.Nullable
   private OffsetDateTime expiresAt;
+
+  public static final String SERIALIZED_NAME_RULES = "rules";
+  @SerializedName(SERIALIZED_NAME_RULES)
+  @javax.annotation.Nullable
+  private List<RuleOutcome> rules = new ArrayList<>();
 
   public Caller() {
   }
@@ -234,6 +240,33 @@ public class Caller {
     this.expiresAt = expiresAt;
   }
 
+
+  public Caller rules(@javax.annotation.Nullable List<RuleOutcome> rules) {
+    this.rules = rules;
+    return this;
+  }
+
+  public Caller addRulesItem(RuleOutcome rulesItem) {
+    if (this.rules == null) {
+      this.rules = new ArrayList<>();
+    }
+    this.rules.add(rulesItem);
+    return this;
+  }
+
+  /**
+   * For a JWT or a certificate: each rule of its issuer, in order.
+   * @return rules
+   */
+  @javax.annotation.Nullable
+  public List<RuleOutcome> getRules() {
+    return rules;
+  }
+
+  public void setRules(@javax.annotation.Nullable List<RuleOutcome> rules) {
+    this.rules = rules;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -295,13 +328,14 @@ public class Caller {
         Objects.equals(this.grants, caller.grants) &&
         Objects.equals(this.limits, caller.limits) &&
         Objects.equals(this.remaining, caller.remaining) &&
-        Objects.equals(this.expiresAt, caller.expiresAt)&&
+        Objects.equals(this.expiresAt, caller.expiresAt) &&
+        Objects.equals(this.rules, caller.rules)&&
         Objects.equals(this.additionalProperties, caller.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(principal, name, isOpen, grants, limits, remaining, expiresAt, additionalProperties);
+    return Objects.hash(principal, name, isOpen, grants, limits, remaining, expiresAt, rules, additionalProperties);
   }
 
   @Override
@@ -315,6 +349,7 @@ public class Caller {
     sb.append("    limits: ").append(toIndentedString(limits)).append("\n");
     sb.append("    remaining: ").append(toIndentedString(remaining)).append("\n");
     sb.append("    expiresAt: ").append(toIndentedString(expiresAt)).append("\n");
+    sb.append("    rules: ").append(toIndentedString(rules)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -334,7 +369,7 @@ public class Caller {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "remaining", "expiresAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "remaining", "expiresAt", "rules"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("principal", "name", "isOpen", "grants", "limits", "remaining"));
@@ -376,6 +411,20 @@ public class Caller {
       Limits.validateJsonElement(jsonObj.get("limits"));
       // validate the required field `remaining`
       Remaining.validateJsonElement(jsonObj.get("remaining"));
+      if (jsonObj.get("rules") != null && !jsonObj.get("rules").isJsonNull()) {
+        JsonArray jsonArrayrules = jsonObj.getAsJsonArray("rules");
+        if (jsonArrayrules != null) {
+          // ensure the json data is an array
+          if (!jsonObj.get("rules").isJsonArray()) {
+            throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `rules` to be an array in the JSON string but got `%s`", jsonObj.get("rules").toString()));
+          }
+
+          // validate the optional field `rules` (array)
+          for (int i = 0; i < jsonArrayrules.size(); i++) {
+            RuleOutcome.validateJsonElement(jsonArrayrules.get(i));
+          };
+        }
+      }
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {

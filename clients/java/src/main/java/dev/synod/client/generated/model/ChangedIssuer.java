@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.IssuerKind;
+import dev.synod.client.generated.model.IssuerLogin;
 import dev.synod.client.generated.model.IssuerRule;
 import dev.synod.client.generated.model.JsonWebKeySet;
 import dev.synod.client.generated.model.JwtAlgorithm;
@@ -76,7 +77,17 @@ public class ChangedIssuer {
   public static final String SERIALIZED_NAME_AUDIENCE = "audience";
   @SerializedName(SERIALIZED_NAME_AUDIENCE)
   @javax.annotation.Nullable
-  private String audience;
+  private Object audience = null;
+
+  public static final String SERIALIZED_NAME_AUDIENCE_CLAIM = "audienceClaim";
+  @SerializedName(SERIALIZED_NAME_AUDIENCE_CLAIM)
+  @javax.annotation.Nullable
+  private String audienceClaim;
+
+  public static final String SERIALIZED_NAME_SUBJECT_CLAIM = "subjectClaim";
+  @SerializedName(SERIALIZED_NAME_SUBJECT_CLAIM)
+  @javax.annotation.Nullable
+  private String subjectClaim;
 
   public static final String SERIALIZED_NAME_ALGORITHMS = "algorithms";
   @SerializedName(SERIALIZED_NAME_ALGORITHMS)
@@ -97,6 +108,11 @@ public class ChangedIssuer {
   @SerializedName(SERIALIZED_NAME_CA)
   @javax.annotation.Nullable
   private String ca;
+
+  public static final String SERIALIZED_NAME_LOGIN = "login";
+  @SerializedName(SERIALIZED_NAME_LOGIN)
+  @javax.annotation.Nullable
+  private IssuerLogin login;
 
   public static final String SERIALIZED_NAME_RULES = "rules";
   @SerializedName(SERIALIZED_NAME_RULES)
@@ -178,22 +194,60 @@ public class ChangedIssuer {
   }
 
 
-  public ChangedIssuer audience(@javax.annotation.Nullable String audience) {
+  public ChangedIssuer audience(@javax.annotation.Nullable Object audience) {
     this.audience = audience;
     return this;
   }
 
   /**
-   * The &#x60;aud&#x60; claim must contain this. Required for &#x60;jwt&#x60;.
+   * A text, or a list of texts. The &#x60;aud&#x60; claim must contain one of them. Required for &#x60;jwt&#x60;.
    * @return audience
    */
   @javax.annotation.Nullable
-  public String getAudience() {
+  public Object getAudience() {
     return audience;
   }
 
-  public void setAudience(@javax.annotation.Nullable String audience) {
+  public void setAudience(@javax.annotation.Nullable Object audience) {
     this.audience = audience;
+  }
+
+
+  public ChangedIssuer audienceClaim(@javax.annotation.Nullable String audienceClaim) {
+    this.audienceClaim = audienceClaim;
+    return this;
+  }
+
+  /**
+   * The claim to use instead of &#x60;aud&#x60;.
+   * @return audienceClaim
+   */
+  @javax.annotation.Nullable
+  public String getAudienceClaim() {
+    return audienceClaim;
+  }
+
+  public void setAudienceClaim(@javax.annotation.Nullable String audienceClaim) {
+    this.audienceClaim = audienceClaim;
+  }
+
+
+  public ChangedIssuer subjectClaim(@javax.annotation.Nullable String subjectClaim) {
+    this.subjectClaim = subjectClaim;
+    return this;
+  }
+
+  /**
+   * The claim that names the caller. Default: &#x60;sub&#x60;.
+   * @return subjectClaim
+   */
+  @javax.annotation.Nullable
+  public String getSubjectClaim() {
+    return subjectClaim;
+  }
+
+  public void setSubjectClaim(@javax.annotation.Nullable String subjectClaim) {
+    this.subjectClaim = subjectClaim;
   }
 
 
@@ -278,6 +332,25 @@ public class ChangedIssuer {
 
   public void setCa(@javax.annotation.Nullable String ca) {
     this.ca = ca;
+  }
+
+
+  public ChangedIssuer login(@javax.annotation.Nullable IssuerLogin login) {
+    this.login = login;
+    return this;
+  }
+
+  /**
+   * Get login
+   * @return login
+   */
+  @javax.annotation.Nullable
+  public IssuerLogin getLogin() {
+    return login;
+  }
+
+  public void setLogin(@javax.annotation.Nullable IssuerLogin login) {
+    this.login = login;
   }
 
 
@@ -439,10 +512,13 @@ public class ChangedIssuer {
         Objects.equals(this.kind, changedIssuer.kind) &&
         Objects.equals(this.issuer, changedIssuer.issuer) &&
         Objects.equals(this.audience, changedIssuer.audience) &&
+        Objects.equals(this.audienceClaim, changedIssuer.audienceClaim) &&
+        Objects.equals(this.subjectClaim, changedIssuer.subjectClaim) &&
         Objects.equals(this.algorithms, changedIssuer.algorithms) &&
         Objects.equals(this.jwks, changedIssuer.jwks) &&
         Objects.equals(this.jwksUrl, changedIssuer.jwksUrl) &&
         Objects.equals(this.ca, changedIssuer.ca) &&
+        Objects.equals(this.login, changedIssuer.login) &&
         Objects.equals(this.rules, changedIssuer.rules) &&
         Objects.equals(this.blocked, changedIssuer.blocked) &&
         Objects.equals(this.issuedAfter, changedIssuer.issuedAfter) &&
@@ -452,7 +528,7 @@ public class ChangedIssuer {
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, kind, issuer, audience, algorithms, jwks, jwksUrl, ca, rules, blocked, issuedAfter, brokersBehind, additionalProperties);
+    return Objects.hash(name, kind, issuer, audience, audienceClaim, subjectClaim, algorithms, jwks, jwksUrl, ca, login, rules, blocked, issuedAfter, brokersBehind, additionalProperties);
   }
 
   @Override
@@ -463,10 +539,13 @@ public class ChangedIssuer {
     sb.append("    kind: ").append(toIndentedString(kind)).append("\n");
     sb.append("    issuer: ").append(toIndentedString(issuer)).append("\n");
     sb.append("    audience: ").append(toIndentedString(audience)).append("\n");
+    sb.append("    audienceClaim: ").append(toIndentedString(audienceClaim)).append("\n");
+    sb.append("    subjectClaim: ").append(toIndentedString(subjectClaim)).append("\n");
     sb.append("    algorithms: ").append(toIndentedString(algorithms)).append("\n");
     sb.append("    jwks: ").append(toIndentedString(jwks)).append("\n");
     sb.append("    jwksUrl: ").append(toIndentedString(jwksUrl)).append("\n");
     sb.append("    ca: ").append(toIndentedString(ca)).append("\n");
+    sb.append("    login: ").append(toIndentedString(login)).append("\n");
     sb.append("    rules: ").append(toIndentedString(rules)).append("\n");
     sb.append("    blocked: ").append(toIndentedString(blocked)).append("\n");
     sb.append("    issuedAfter: ").append(toIndentedString(issuedAfter)).append("\n");
@@ -490,7 +569,7 @@ public class ChangedIssuer {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "kind", "issuer", "audience", "algorithms", "jwks", "jwksUrl", "ca", "rules", "blocked", "issuedAfter", "brokersBehind"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "kind", "issuer", "audience", "audienceClaim", "subjectClaim", "algorithms", "jwks", "jwksUrl", "ca", "login", "rules", "blocked", "issuedAfter", "brokersBehind"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "kind", "rules", "brokersBehind"));
@@ -524,8 +603,11 @@ public class ChangedIssuer {
       if ((jsonObj.get("issuer") != null && !jsonObj.get("issuer").isJsonNull()) && !jsonObj.get("issuer").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `issuer` to be a primitive type in the JSON string but got `%s`", jsonObj.get("issuer").toString()));
       }
-      if ((jsonObj.get("audience") != null && !jsonObj.get("audience").isJsonNull()) && !jsonObj.get("audience").isJsonPrimitive()) {
-        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `audience` to be a primitive type in the JSON string but got `%s`", jsonObj.get("audience").toString()));
+      if ((jsonObj.get("audienceClaim") != null && !jsonObj.get("audienceClaim").isJsonNull()) && !jsonObj.get("audienceClaim").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `audienceClaim` to be a primitive type in the JSON string but got `%s`", jsonObj.get("audienceClaim").toString()));
+      }
+      if ((jsonObj.get("subjectClaim") != null && !jsonObj.get("subjectClaim").isJsonNull()) && !jsonObj.get("subjectClaim").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `subjectClaim` to be a primitive type in the JSON string but got `%s`", jsonObj.get("subjectClaim").toString()));
       }
       // ensure the optional json data is an array if present
       if (jsonObj.get("algorithms") != null && !jsonObj.get("algorithms").isJsonNull() && !jsonObj.get("algorithms").isJsonArray()) {
@@ -540,6 +622,10 @@ public class ChangedIssuer {
       }
       if ((jsonObj.get("ca") != null && !jsonObj.get("ca").isJsonNull()) && !jsonObj.get("ca").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `ca` to be a primitive type in the JSON string but got `%s`", jsonObj.get("ca").toString()));
+      }
+      // validate the optional field `login`
+      if (jsonObj.get("login") != null && !jsonObj.get("login").isJsonNull()) {
+        IssuerLogin.validateJsonElement(jsonObj.get("login"));
       }
       if (jsonObj.get("rules") != null) {
         if (!jsonObj.get("rules").isJsonArray()) {

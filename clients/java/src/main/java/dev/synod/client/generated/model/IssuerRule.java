@@ -62,7 +62,7 @@ public class IssuerRule {
   public static final String SERIALIZED_NAME_VALUE = "value";
   @SerializedName(SERIALIZED_NAME_VALUE)
   @javax.annotation.Nullable
-  private String value;
+  private Object value = null;
 
   public static final String SERIALIZED_NAME_GRANTS = "grants";
   @SerializedName(SERIALIZED_NAME_GRANTS)
@@ -101,21 +101,21 @@ public class IssuerRule {
   }
 
 
-  public IssuerRule value(@javax.annotation.Nullable String value) {
+  public IssuerRule value(@javax.annotation.Nullable Object value) {
     this.value = value;
     return this;
   }
 
   /**
-   * The exact value, or a prefix followed by &#x60;*&#x60;. Default: any value.
+   * The exact text, number or boolean, or a prefix followed by &#x60;*&#x60;. Default: any value.
    * @return value
    */
   @javax.annotation.Nullable
-  public String getValue() {
+  public Object getValue() {
     return value;
   }
 
-  public void setValue(@javax.annotation.Nullable String value) {
+  public void setValue(@javax.annotation.Nullable Object value) {
     this.value = value;
   }
 
@@ -278,9 +278,6 @@ public class IssuerRule {
         JsonObject jsonObj = jsonElement.getAsJsonObject();
       if (!jsonObj.get("claim").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `claim` to be a primitive type in the JSON string but got `%s`", jsonObj.get("claim").toString()));
-      }
-      if ((jsonObj.get("value") != null && !jsonObj.get("value").isJsonNull()) && !jsonObj.get("value").isJsonPrimitive()) {
-        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `value` to be a primitive type in the JSON string but got `%s`", jsonObj.get("value").toString()));
       }
       // ensure the optional json data is an array if present
       if (jsonObj.get("grants") != null && !jsonObj.get("grants").isJsonNull() && !jsonObj.get("grants").isJsonArray()) {

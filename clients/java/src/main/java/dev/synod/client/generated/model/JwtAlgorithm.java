@@ -31,13 +31,25 @@ public enum JwtAlgorithm {
   
   ES256("ES256"),
   
+  ES384("ES384"),
+  
+  ES512("ES512"),
+  
   ED_DSA("EdDSA"),
   
   ED25519("Ed25519"),
   
   RS256("RS256"),
   
+  RS384("RS384"),
+  
+  RS512("RS512"),
+  
   PS256("PS256"),
+  
+  PS384("PS384"),
+  
+  PS512("PS512"),
   
   UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
 

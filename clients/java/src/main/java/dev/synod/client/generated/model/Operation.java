@@ -76,6 +76,10 @@ public class Operation {
     
     UNSAFE_RECOVER("unsafe-recover"),
     
+    RESTORE_REPLICAS("restore-replicas"),
+    
+    REBALANCE("rebalance"),
+    
     UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
 
     private String value;
@@ -372,7 +376,7 @@ public class Operation {
   }
 
   /**
-   * The broker whose replicas are moved, whose store is replaced, or that continues alone.
+   * The broker whose replicas are moved, whose store is replaced, or that ran a recovery.
    * @return broker
    */
   @javax.annotation.Nullable
@@ -391,7 +395,7 @@ public class Operation {
   }
 
   /**
-   * The store that replaces the lost store, or that continues alone.
+   * The store that replaces the lost store, or that ran a recovery.
    * @return store
    */
   @javax.annotation.Nullable
@@ -431,7 +435,7 @@ public class Operation {
   }
 
   /**
-   * The total number of steps: the replicas of a broker, or the phases of a move.
+   * The total number of steps: partitions, or the phases of a move.
    * minimum: 0
    * maximum: 9007199254740991
    * @return stepsTotal

@@ -185,7 +185,7 @@ public class SnapshotBroker {
   private MembershipEnum membership;
 
   /**
-   * Whether the broker’s disk accepts writes. Omitted for a dead broker.
+   * Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
    */
   @JsonAdapter(DiskEnum.Adapter.class)
   public enum DiskEnum {
@@ -411,7 +411,7 @@ public class SnapshotBroker {
   }
 
   /**
-   * Whether the broker’s disk accepts writes. Omitted for a dead broker.
+   * Whether the broker’s disk accepts writes. Omitted while its heartbeats do not arrive.
    * @return disk
    */
   @javax.annotation.Nullable
