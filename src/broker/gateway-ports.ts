@@ -182,6 +182,7 @@ function describe(topic: Topic, states: readonly (GroupState | undefined)[]): re
   return topic.partitions.map(({ partition, replicas }) => {
     const state = states[partition]
     const isLeaders = state?.role === 'leader'
+    const whole = state?.isPartial === true ? undefined : state
     return {
       partition,
       leader: state?.leader,
@@ -189,9 +190,9 @@ function describe(topic: Topic, states: readonly (GroupState | undefined)[]): re
       inSync: isLeaders
         ? state.replicas.filter((voter) => voter.inSync).map((voter) => voter.broker)
         : undefined,
-      logStart: state?.logStart,
-      highWatermark: state?.highWatermark,
-      sizeBytes: state?.sizeBytes,
+      logStart: whole?.logStart,
+      highWatermark: whole?.highWatermark,
+      sizeBytes: whole?.sizeBytes,
     }
   })
 }

@@ -73,6 +73,12 @@ export class Core {
   leader: BrokerId | undefined
   /** The leader's process. A broker that restarts is no longer the leader. */
   leaderBootId: string | undefined
+  /**
+   * The highest commit index that a leader has sent, and the last slot in the first message of `leader`. Only the host
+   * uses them, to judge how fresh its reads are.
+   */
+  leaderCommit = 0
+  backlogEnd: number | undefined
   links: LinkView | undefined
   /** The highest round seen in any ballot. The next campaign goes above it. */
   highestRound: number

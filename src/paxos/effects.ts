@@ -89,6 +89,8 @@ export type PaxosEvent =
       readonly hasOnlyRows?: boolean
       readonly parts: readonly Uint8Array[]
     }
+  /** The host has rebuilt the state at an applied slot from the log. The log may start there. */
+  | { readonly kind: 'replayed'; readonly checkpoint: Checkpoint; readonly parts: readonly Uint8Array[] }
 
 /** One write of a persist. The state record, if any, comes first. */
 export type Write =

@@ -2,7 +2,7 @@ import type { BrokerId, Slot } from '../types/ids.ts'
 import { invariant, unreachable } from '../types/invariant.ts'
 import type { VoterProgress } from '../types/status.ts'
 import { isSilenced, onStoreStatus } from './election/voting-gate.ts'
-import { onAccept, onAcceptSync, onLearn, onPrepare, passesGate } from './log/acceptor.ts'
+import { hearsLeader, onAccept, onAcceptSync, onLearn, onPrepare } from './log/acceptor.ts'
 import { sameBallot, type Ballot } from './ballot.ts'
 import { candidateTick, onOwnPromiseDurable, onPromise } from './election/campaign.ts'
 import { Core, NEVER } from './core.ts'
@@ -38,7 +38,7 @@ import { Rules } from './rules.ts'
 import type { Checkpoint, Configuration, RecoveredState, ReplicaStatus, Role } from './state.ts'
 import { onSyncChunk, onSyncRequired, onSyncReset, onCommitHint, pullTick } from './log/synchronize.ts'
 import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
-import { noteMarks, onCheckpointed } from './trim/trim.ts'
+import { noteMarks, onCheckpointed, onReplayed } from './trim/trim.ts'
 
 /** Messages that a silenced replica still handles, because they involve no vote. */
 const NON_VOTING_MESSAGES: ReadonlySet<MessageKind> = new Set([
@@ -136,6 +136,8 @@ export class Paxos {
         return onLearners(core, event.replicas, event.since)
       case 'checkpointed':
         return onCheckpointed(core, event)
+      case 'replayed':
+        return onReplayed(core, event.checkpoint, event.parts)
       default:
         return unreachable(event)
     }
@@ -181,7 +183,7 @@ export class Paxos {
       case 'learn':
         return onLearn(core, from, message)
       case 'syncRequired':
-        if (passesGate(core, from, message.ballot, message.commit)) onSyncRequired(core, from, message.commit)
+        if (hearsLeader(core, from, message)) onSyncRequired(core, from, message.commit)
         return
       case 'syncRequest':
         noteProgress(core, from, message.fromSlot - 1)
@@ -297,6 +299,20 @@ export class Paxos {
 
   get commit(): Slot {
     return this.#core.log.commit
+  }
+
+  /** How far the leader's log reached when this replica made contact, or took over. Undefined without a leader. */
+  get backlogEnd(): number | undefined {
+    const { leadership, leader, backlogEnd } = this.#core
+    return leadership?.adopted ?? (leader === undefined ? undefined : backlogEnd)
+  }
+
+  /** The highest slot that this replica knows to be chosen, here or elsewhere. */
+  get knownCommit(): number {
+    const { log, leaderCommit, knownCommits } = this.#core
+    let known = Math.max(log.commit, leaderCommit)
+    for (const commit of knownCommits) known = Math.max(known, commit)
+    return known
   }
 
   /** The chain value of a chosen slot in memory, which always includes `commit`. Undefined for other slots. */

@@ -95,7 +95,7 @@ export class HistogramReader {
     const { registry, clock } = this.#sources
     const result = this.#lastSearch.then(() => {
       const partition = registry.get(group, Partition)
-      if (partition === undefined || partition.isBeyondMaxLag || clock.nowMs() > untilMs) return null
+      if (partition?.isCurrent !== true || clock.nowMs() > untilMs) return null
       return search(partition).catch(() => null)
     })
     this.#lastSearch = result

@@ -8,7 +8,7 @@ import { ask, askInTurn } from './ask.ts'
 import { addRun, currentRate, zeros } from './counts.ts'
 import type { Rates, RatesQuery, Series } from './port.ts'
 import type { Sources } from './sources.ts'
-import type { ReplicaStats, Surveyed } from './survey.ts'
+import { hasCurrent, type ReplicaStats, type Surveyed } from './survey.ts'
 
 const requestSchema = z.object({
   first: z.int(),
@@ -102,20 +102,23 @@ function findBusy(surveyed: Surveyed, topics: readonly Topic[]) {
   let completeFromMs = 0
   for (const [topicIndex, topic] of topics.entries()) {
     for (const { group } of topic.partitions) {
-      const replicas = surveyed.get(group)?.toSorted(bestHistoryFirst)
-      if (replicas === undefined) unknownCount++
-      else completeFromMs = Math.max(completeFromMs, replicas[0]!.completeFromMs)
-      if (replicas?.some(({ recentRecords }) => recentRecords > 0))
+      const found = surveyed.get(group)
+      if (!hasCurrent(found)) {
+        unknownCount++
+        continue
+      }
+      const replicas = found.filter(({ isBehind }) => !isBehind).sort(bestHistoryFirst)
+      completeFromMs = Math.max(completeFromMs, replicas[0]!.completeFromMs)
+      if (replicas.some(({ recentRecords }) => recentRecords > 0))
         busy.push({ group, topicIndex, brokers: replicas.map(({ broker }) => broker) })
     }
   }
   return { busy, unknownCount, completeFromMs }
 }
 
-/** The best replica is up to date and has counted the most records, which is usually the one that has run the longest. */
+/** The best replica has counted the most records, which is usually the one that has run the longest. */
 function bestHistoryFirst(a: ReplicaStats, b: ReplicaStats): number {
   return (
-    Number(a.isBehind) - Number(b.isBehind) ||
     b.recentRecords - a.recentRecords ||
     a.completeFromMs - b.completeFromMs
   )

@@ -83,7 +83,7 @@ export class Survey {
         currentRate(runs, nowMs),
         runs.reduce((sum, { counts }) => counts.reduce((a, b) => a + b, sum), 0),
         rates.completeFromMs,
-        partition.isBeyondMaxLag ? 1 : 0,
+        partition.isCurrent ? 0 : 1,
       ])
     }
     return rows
@@ -108,7 +108,7 @@ export function topicStats(surveyed: Surveyed, topic: Topic): TopicStats {
   const stats = { missingCount: 0, records: 0, sizeBytes: 0, recordsPerSecond: 0, recentRecords: 0 }
   const leaders = topic.partitions.map(({ group }) => {
     const replicas = surveyed.get(group)
-    if (replicas === undefined) return void stats.missingCount++
+    if (!hasCurrent(replicas)) return void stats.missingCount++
     const newest = replicas.reduce((best, replica) => (isNewer(replica, best) ? replica : best))
     stats.records += Math.max(0, newest.highWatermark - newest.logStart)
     stats.sizeBytes += newest.sizeBytes
@@ -118,6 +118,11 @@ export function topicStats(surveyed: Surveyed, topic: Topic): TopicStats {
     return newest.leader ?? replicas.find(leads)?.broker
   })
   return { ...stats, leaders }
+}
+
+/** Replicas that are still copying a partition know neither its size nor its rate. */
+export function hasCurrent(replicas: readonly ReplicaStats[] | undefined): replicas is readonly ReplicaStats[] {
+  return replicas?.some(({ isBehind }) => !isBehind) === true
 }
 
 /** A deposed leader may not have noticed it yet, so the length of the log counts more than the role. */

@@ -169,6 +169,8 @@ export interface LogStore {
     timeMs: number,
     timeOf?: (mark: OffsetMark) => number,
   ): Promise<OffsetMark | undefined>
+  /** The first mark that does not lie within the first `bytes` of the log's entries; undefined when there is none. */
+  findBytes(group: GroupId, bytes: number): Promise<OffsetMark | undefined>
   /** Marks from the one that holds `offset` on, at most `countMax`. */
   readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]>
   /**

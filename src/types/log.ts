@@ -87,6 +87,8 @@ export interface ReadResult {
   readonly batches: readonly CommittedBatch[]
   readonly logStart: number
   readonly highWatermark: number
+  /** The replica is not current, and no other could be asked. The log may go on far beyond `highWatermark`. */
+  readonly isPartial?: boolean
   /** The replica reaches no leader, so other replicas may be receiving records that it does not get. */
   readonly isLeaderless?: boolean
 }

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { emptyGroup } from '../../src/partition/hosting/stored-group.ts'
+import { Replays } from '../../src/partition/log/late-checkpoints.ts'
 import { Partition } from '../../src/partition/log/partition.ts'
 import { ReadAhead } from '../../src/partition/log/read-ahead.ts'
 import { TailCache } from '../../src/partition/log/tail-cache.ts'
@@ -34,6 +35,7 @@ export class OnePartition {
     this.sent = sent
     this.failures = failures
     this.partition = new Partition({
+ replays: new Replays(),
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,

@@ -13,6 +13,8 @@ export interface ReplicaRange {
   readonly start: number
   readonly end: number
   readonly leader?: BrokerId | undefined
+  /** The replica is not current, so the log may go on far beyond `end`. */
+  readonly isPartial?: boolean | undefined
 }
 
 interface RangeRequest {
@@ -58,8 +60,7 @@ export class RangeSources {
   /** This broker, if its replica keeps up with the leader. Otherwise the same as `freshest`. */
   nearest(placement: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
     const { router } = this.#parts
-    const local = this.local(placement.group)
-    const keepsUp = local?.replica.paxos.isVoter === true && !local.isBeyondMaxLag
+    const keepsUp = this.local(placement.group)?.isCurrent === true
     return keepsUp && router.reachesLeader(placement.group) && !router.isCutOff(placement.group)
       ? router.calls.self
       : this.freshest(placement, hint)
@@ -108,7 +109,8 @@ export class RangeSources {
     return known.map(([group]) => {
       const local = this.local(group)
       if (local === undefined) return null
-      return { start: local.logStart, end: local.highWatermark, leader: local.replica.paxos.leader }
+      const { logStart: start, highWatermark: end, isCurrent, replica } = local
+      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent }
     })
   }
 

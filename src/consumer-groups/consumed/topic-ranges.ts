@@ -32,7 +32,7 @@ export class TopicRanges {
     this.#clock = clock
   }
 
-  /** Omits the partitions of which no replica is known to be reachable. */
+  /** Omits the partitions of which no current replica is known to be reachable. */
   known(): LogRange[] {
     return this.#placements.map((placement) => this.#rangeOf(placement)).filter((log) => log !== undefined)
   }
@@ -76,7 +76,7 @@ export class TopicRanges {
   #rangeOf({ partition, group }: PartitionPlacement): LogRange | undefined {
     const local = this.#sources.local(group)
     const reported = this.#reported[partition]
-    if (local === undefined && reported === undefined) return undefined
+    if (local?.isCurrent !== true && (reported === undefined || reported.isPartial === true)) return undefined
     const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)
     return { partition, start, end: Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0) }
   }
@@ -121,6 +121,7 @@ export class TopicRanges {
         start: Math.max(start, reply.start),
         end: Math.max(end, reply.end),
         leader: reply.leader,
+        isPartial: reply.isPartial,
       }
     }
     return placements.some((placement, index) => endOf(placement) > known[index]![1])

@@ -257,7 +257,7 @@ export const pageSchema = z
     records: z.array(recordSchema),
     nextOffset: count('Where the next page begins.'),
     highWatermark: count(
-      'The first offset that is not yet readable. Omitted if the page has an ETag.',
+      'The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.',
     ).optional(),
     logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
     upToDate: z.boolean().describe('There was nothing more to read.'),

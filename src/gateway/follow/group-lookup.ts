@@ -66,9 +66,9 @@ export async function resolvePositions(
 ): Promise<GroupPosition[]> {
   const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
   context.meter.payPartitions(plan.size)
-  // The group keeps the result, so `latest` must not come from a replica that lags.
+  // The group keeps the result, so `latest` must not come from a replica that lags, or a deposed leader.
   const freshnessOf = (partition: number): Freshness | undefined =>
-    plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'leader' }
+    plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'linearizable' }
   const offsets = await resolvePlan(context, { topic, plan }, SYSTEM_CLOCK, freshnessOf)
   return [...offsets].map(([partition, nextOffset]) => ({ partition, nextOffset }))
 }

@@ -167,6 +167,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
           'offset-trimmed',
           'offset-out-of-range',
           'no-leader',
+          'no-quorum',
           'replica-behind',
           'replica-damaged',
         ),

@@ -118,10 +118,11 @@ function pageOf(
   }
   const isWhole = page.hasAllRecords || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isImmutable = range.isFixed && isWhole
-  const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, result.highWatermark))
+  const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, knownEnd(result)))
   const positions = new Map([[partition, nextOffset]])
   const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: false, positions, firstPartition: 0 })
-  const live = `"highWatermark":${result.highWatermark},"logStart":${result.logStart},`
+  const end = result.isPartial === true ? '' : `"highWatermark":${result.highWatermark},`
+  const live = `${end}"logStart":${result.logStart},`
   return {
     body:
       `{"records":[${page.lines.join(',')}],"nextOffset":${nextOffset},${isImmutable ? '' : live}` +
@@ -130,6 +131,11 @@ function pageOf(
       ? cacheHeaders({ ...caching, topicId: topic.id, partition, fromOffset, nextOffset })
       : {},
   }
+}
+
+/** The offset at which a reader is up to date. */
+export function knownEnd({ highWatermark, isPartial }: ReadResult): number {
+  return isPartial === true ? Infinity : highWatermark
 }
 
 /** Skips the records before `fromOffset`, which the first batch may contain. */

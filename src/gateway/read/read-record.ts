@@ -26,8 +26,12 @@ export async function readRecord(
   const fromOffset = offsetOf(offsetText)
   if (redirected(response, context, { query, topic, partitions: [partition] })) return
   const freshness = freshnessOf(request, query)(partition)
-  const bounds = { recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined, freshness }
-  const result = await logOf(context).read({ topic, partition, fromOffset, ...bounds })
+  const bounds = { topic, partition, fromOffset, recordsMax: 1, bytesMax: 1, waitMs: 0, signal: undefined }
+  const log = logOf(context)
+  let result = await log.read({ ...bounds, freshness })
+  // This replica may lack a record that exists. Only the leader can say that it does not.
+  if (result.batches.length === 0 && freshness?.consistency !== 'linearizable')
+    result = await log.read({ ...bounds, freshness: { consistency: 'linearizable' } })
   admitAgain(context)
   const record = recordsFrom(result, fromOffset).next().value as StoredRecord | undefined
   if (record === undefined)

@@ -22,7 +22,7 @@ import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import { ClientGone, type Query } from '../server/request.ts'
 import { redirected, sendJson, reserveUntilSent } from '../server/response.ts'
-import { bytesOf, recordsFrom } from './read-page.ts'
+import { bytesOf, knownEnd, recordsFrom } from './read-page.ts'
 
 /** GET /v1/topics/{topic}/records: a page from all partitions, visited round-robin. */
 export async function readTopic(
@@ -107,7 +107,7 @@ async function fill(
       take(page, topic.name, read),
     )
     positions.set(read.partition, nextOffset)
-    upToDate &&= nextOffset >= read.result.highWatermark
+    upToDate &&= nextOffset >= knownEnd(read.result)
     if (!page.isFull) continue
     // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
     const isServed = nextOffset > read.fromOffset

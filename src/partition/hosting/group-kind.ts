@@ -34,6 +34,7 @@ export interface HostedGroup {
   /** Only groups of records have offsets. */
   readonly logStart?: number
   readonly highWatermark?: number
+  readonly isCurrent?: boolean
   /** The settings of the group's topic changed. */
   configure?(config: TopicConfig): void
   /** The command that tells the state machine, in an unsafe recovery, that its log may have lost its end. */

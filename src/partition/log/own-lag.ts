@@ -2,27 +2,24 @@ import type { PaxosTuning } from '../../paxos/options.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
 import type { Clock } from '../../time/clock.ts'
 
-/** The leader's commit index, and when this replica learned of it. */
+type Observed = Pick<Paxos, 'backlogEnd' | 'commit' | 'isVoter' | 'knownCommit'>
+
+/** A commit index of another replica, and when this replica learned of it. */
 interface Sample {
   readonly slot: number
   readonly atMs: number
 }
 
-/**
- * Measures how far this replica lags behind the commit index that its leader reported (docs/protocol.md#synchronize).
- * Without a leader, the lag is unknown and counts as zero.
- */
+/** Decides whether the end of this replica's log may stand for the end of the partition (DESIGN.md#reading). */
 export class OwnLag {
-  readonly #paxos: Pick<Paxos, 'commit' | 'leader' | 'progress' | 'role'>
+  readonly #paxos: Observed
   readonly #clock: Pick<Clock, 'nowMs'>
   #tuning: PaxosTuning
   #sample: Sample | undefined
+  /** From the last contact with a leader. MaxLag excuses none of these entries, because their age is unknown. */
+  #backlogEnd = Infinity
 
-  constructor(
-    paxos: Pick<Paxos, 'commit' | 'leader' | 'progress' | 'role'>,
-    clock: Pick<Clock, 'nowMs'>,
-    tuning: PaxosTuning,
-  ) {
+  constructor(paxos: Observed, clock: Pick<Clock, 'nowMs'>, tuning: PaxosTuning) {
     this.#paxos = paxos
     this.#clock = clock
     this.#tuning = tuning
@@ -35,25 +32,28 @@ export class OwnLag {
   /** Call this after each turn. */
   observe(): void {
     const paxos = this.#paxos
+    this.#backlogEnd = paxos.backlogEnd ?? this.#backlogEnd
     if (this.#sample !== undefined && this.#sample.slot > paxos.commit) return
-    const { lagSlots } = this
     // One sample at a time is enough: the next one is taken when this slot is reached.
-    this.#sample = lagSlots === 0 ? undefined : { slot: paxos.commit + lagSlots, atMs: this.#clock.nowMs() }
+    const slot = paxos.knownCommit
+    this.#sample = slot > paxos.commit ? { slot, atMs: this.#clock.nowMs() } : undefined
   }
 
-  /** Whether the leader would consider this replica out of sync. Reads should then go to another broker. */
-  get isBeyondMaxLag(): boolean {
-    const { maxLagMs, maxLagSlots } = this.#tuning
-    if (this.lagSlots === 0) return false
+  /** The log now ends at a checkpoint, which may be far below the end of the partition. */
+  wasReset(): void {
+    this.#backlogEnd = Infinity
+  }
+
+  /**
+   * True if this voter has caught up with a leader since it started, and has not heard of a lag beyond MaxLag. A replica
+   * without a vote does not track the leader, so it is never current.
+   */
+  get isCurrent(): boolean {
+    const { commit, isVoter, knownCommit } = this.#paxos
     this.observe()
-    const lateMs = this.#clock.nowMs() - (this.#sample?.atMs ?? Infinity)
-    return this.lagSlots > maxLagSlots || lateMs > maxLagMs
-  }
-
-  get lagSlots(): number {
-    const paxos = this.#paxos
-    if (paxos.role === 'leader' || paxos.leader === undefined) return 0
-    // Drawing a random number here would change the course of a simulation.
-    return paxos.progress({ nowMs: this.#clock.nowMs(), random: 0 })[0]?.lagSlots ?? 0
+    if (!isVoter || commit < this.#backlogEnd) return false
+    if (this.#sample === undefined) return true
+    const { maxLagMs, maxLagSlots } = this.#tuning
+    return knownCommit - commit <= maxLagSlots && this.#clock.nowMs() - this.#sample.atMs <= maxLagMs
   }
 }

@@ -22,7 +22,7 @@ import { isDamagedHere } from '../replica/serve.ts'
 import type { Call } from '../routing/call.ts'
 import type { Caller, Router } from '../routing/router.ts'
 import { Partition } from './partition.ts'
-import { defineRecordCalls, neededEnd } from './record-calls.ts'
+import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
 import { SharedWaits } from './shared-waits.ts'
 
 /** How long another broker may take for a read, on top of the read's own `waitMs`. */
@@ -86,6 +86,7 @@ export class PartitionLog implements Log {
     const needed = neededEnd(fromOffset, freshness)
     try {
       return await this.#nearest(placement.group, needed, freshness, {
+        needsEnd: false,
         here: (local) => this.#readHere(local, request),
         atLeader: () => this.#remoteReads.read(placement.group, request),
       })
@@ -119,6 +120,7 @@ export class PartitionLog implements Log {
     const anywhere = { position, freshness, isAnyReplica: true }
     try {
       return await this.#nearest(group, neededEnd(0, freshness), freshness, {
+        needsEnd: dependsOnEnd(position),
         here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
         atLeader: () =>
           this.#atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
@@ -142,22 +144,22 @@ export class PartitionLog implements Log {
   }
 
   /**
-   * Uses the local replica if it has the offsets below `needed` and keeps up with the leader, and otherwise the leader.
-   * Without a leader, a replica that lags is better than none.
+   * Uses the local replica if it has the offsets below `needed` and is current, and otherwise the leader. Without a
+   * leader, any replica serves the records that it has, but only a current one says where the log ends.
    */
   #nearest<Reply>(
     group: GroupId,
     needed: number,
     freshness: Freshness | undefined,
-    ask: { here(local: Partition): Promise<Reply>; atLeader(): Promise<Reply> },
+    ask: { needsEnd: boolean; here(local: Partition): Promise<Reply>; atLeader(): Promise<Reply> },
   ): Promise<Reply> {
     if (!isLocal(freshness)) return ask.atLeader()
     const local = this.#localWith(group, needed)
-    if (local?.isBeyondMaxLag === false && !this.#router.isCutOff(group)) return ask.here(local)
+    if (local?.isCurrent === true && !this.#router.isCutOff(group)) return ask.here(local)
     return ask.atLeader().catch((error: unknown) => {
       if (!isLeaderless(error)) throw error
       const lagging = this.#localWith(group, needed)
-      if (lagging !== undefined) return ask.here(lagging)
+      if (lagging !== undefined && (lagging.isCurrent || !ask.needsEnd)) return ask.here(lagging)
       throw freshness?.afterOffset === undefined ? error : replicaBehind(freshness.afterOffset, error)
     })
   }
@@ -175,7 +177,7 @@ export class PartitionLog implements Log {
 
   async #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
     const read = await local.read(request)
-    const isCutOff = local.replica.paxos.isVoter && !this.#router.reachesLeader(local.group)
+    const isCutOff = !this.#router.reachesLeader(local.group)
     return isCutOff ? { ...read, isLeaderless: true } : read
   }
 

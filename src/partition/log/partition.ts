@@ -15,6 +15,7 @@ import { AllInSyncAcks } from './all-in-sync-acks.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from '../errors.ts'
 import { onceIndexed } from './index-lag.ts'
+import { LateCheckpoints, Replays } from './late-checkpoints.ts'
 import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
@@ -34,12 +35,13 @@ interface RecordResources {
   readonly time: RecordTime
 }
 
-type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig }
+type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig; readonly replays: Replays }
 
 /** The kind of all groups that hold users' records. */
 export function recordsKind(resources: RecordResources): GroupKind<Partition> {
+  const replays = new Replays()
   return {
-    open: (start, config) => new Partition({ ...start, ...resources, config }),
+    open: (start, config) => new Partition({ ...start, ...resources, config, replays }),
     replayMachine: (config) => new RecordMachine(config),
   }
 }
@@ -61,6 +63,7 @@ export class Partition implements HostedGroup {
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
+  readonly #lateCheckpoints: LateCheckpoints
   readonly #ownLag: OwnLag
   #rates: RateHistory
   #stampedMs: number
@@ -69,7 +72,7 @@ export class Partition implements HostedGroup {
 
   constructor(options: PartitionOptions) {
     this.group = options.group
-    const { host, cache, ahead, time, config, applied } = options
+    const { host, cache, ahead, time, config, applied, replays } = options
     this.#shared = { host, cache, ahead, time }
     this.#cache = cache.open()
     this.#machine = new RecordMachine(config)
@@ -92,13 +95,26 @@ export class Partition implements HostedGroup {
         roleChanged: options.onLeaderChange,
         wasReset: () => {
           this.#cache.clear()
+          this.#ownLag.wasReset()
           this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
         },
-        dueMs: () => this.#trimming.dueMs,
+        dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs),
       },
     })
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
-    this.#trimming = new Trimming({ replica: this.replica, machine: this.#machine, config, clock, time })
+    const own = { replica: this.replica, machine: this.#machine }
+    const search = {
+      offsetAt: (timeMs: number) => this.offsetAt(timeMs),
+      offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
+    }
+    this.#trimming = new Trimming({ ...own, config, clock, time, search })
+    this.#lateCheckpoints = new LateCheckpoints({
+      ...own,
+      host,
+      replays,
+      newMachine: () => new RecordMachine(config),
+      mayDrop: (last) => this.#trimming.mayDrop(last),
+    })
   }
 
   get highWatermark(): number {
@@ -110,8 +126,9 @@ export class Partition implements HostedGroup {
     return Math.max(this.replica.paxos.logStart.offset, this.#machine.shownFrom)
   }
 
-  get isBeyondMaxLag(): boolean {
-    return this.#ownLag.isBeyondMaxLag
+  /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */
+  get isCurrent(): boolean {
+    return this.#ownLag.isCurrent
   }
 
   get rates(): RateHistory {
@@ -166,7 +183,8 @@ export class Partition implements HostedGroup {
     if (this.#stopError !== undefined) throw this.#stopError
     const batches =
       from < this.highWatermark ? await this.#unlessStopped(() => this.#readBatches(from, bounds)) : []
-    return { batches, logStart: this.logStart, highWatermark: this.highWatermark }
+    const read = { batches, logStart: this.logStart, highWatermark: this.highWatermark }
+    return this.isCurrent ? read : { ...read, isPartial: true }
   }
 
   /** The first offset appended at or after the time, or the high watermark. */
@@ -199,7 +217,7 @@ export class Partition implements HostedGroup {
 
   /**
    * Leader only. Hides records below `beforeOffset`, rounded down to a batch boundary, and returns the new log start.
-   * Space is freed up to the last checkpoint below it. Errors: 'offset-out-of-range', those of `Replica.propose`.
+   * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
@@ -213,6 +231,7 @@ export class Partition implements HostedGroup {
   stop(error: SynodError): void {
     this.#stopError = error
     this.replica.stop(error)
+    this.#lateCheckpoints.stop()
     this.#waiters.wakeThrough(Infinity)
     this.#allInSyncAcks.giveUp()
     this.#cache.clear()
@@ -272,6 +291,7 @@ export class Partition implements HostedGroup {
     if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
     this.#ownLag.observe()
     this.#trimming.turnEnded()
+    this.#lateCheckpoints.turnEnded()
     const highWatermark = this.highWatermark
     if (highWatermark === this.#notifiedHighWatermark) return
     this.#notifiedHighWatermark = highWatermark

@@ -3,7 +3,7 @@ import { SynodError } from '../../errors.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { AppendReceipt, Freshness, ReadBounds, ReadResult, StartPosition } from '../../types/log.ts'
 import type { LogPlace } from '../../types/record.ts'
-import { outOfRange, replicaDamaged } from '../errors.ts'
+import { notLeader, outOfRange, replicaDamaged } from '../errors.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { batchBody, committedBatch, peekBatch } from '../records/record-batch.ts'
 import { isDamagedHere } from '../replica/serve.ts'
@@ -39,23 +39,25 @@ const APPEND: Codec<Append> = {
   },
 }
 
+type ReadHead = [number, number, [baseOffset: number, size: number, LogPlace?][], boolean?]
+
 const READ_RESULT: Codec<ReadResult> = {
-  encode({ batches, logStart, highWatermark }) {
+  encode({ batches, logStart, highWatermark, isPartial = false }) {
     const bodies = batches.map(batchBody)
     const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
       baseOffset,
       bodies[index]!.length,
       { slot, ballot },
     ])
-    return [[logStart, highWatermark, sizes], ...bodies]
+    return [[logStart, highWatermark, sizes, isPartial], ...bodies]
   },
   decode(head, bytes) {
-    const [logStart, highWatermark, sizes] = head as [number, number, [number, number, LogPlace?][]]
+    const [logStart, highWatermark, sizes, isPartial = false] = head as ReadHead
     let end = 0
     const batches = sizes.map(([baseOffset, size, place]) =>
       committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
     )
-    return { batches, logStart, highWatermark }
+    return { batches, logStart, highWatermark, isPartial }
   },
 }
 
@@ -136,13 +138,21 @@ async function freshEnough(
   const partition =
     (isAnyReplica ? registry.get(group, Partition) : undefined) ?? registry.leading(group, Partition)
   const needed = neededEnd(fromOffset, freshness)
-  if (freshness?.consistency === 'linearizable' || needed > partition.highWatermark)
+  // A leader that has just started may not have applied its whole log yet.
+  const isUnsure = needed > partition.highWatermark || (!isAnyReplica && !partition.isCurrent)
+  if (freshness?.consistency === 'linearizable' || isUnsure)
     await partition.replica.readBarrier()
   if (needed > partition.highWatermark) throw outOfRange(needed, partition.highWatermark)
   return partition
 }
 
+/** A replica that holds only a part of the log cannot find such a position. */
+export function dependsOnEnd({ kind }: StartPosition): boolean {
+  return kind !== 'earliest' && kind !== 'offset'
+}
+
 async function offsetOf(partition: Partition, position: StartPosition): Promise<number> {
+  if (dependsOnEnd(position) && !partition.isCurrent) throw notLeader(partition.replica.paxos.leader)
   switch (position.kind) {
     case 'earliest':
       return partition.logStart

@@ -30,7 +30,7 @@ export type RetentionStep =
 type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
 
 /**
- * Decides the leader's next retention step (docs/protocol.md#trimming). A log can start only at a checkpoint, so it
+ * Decides the leader's next retention step (docs/protocol.md#trimming). It trims at checkpoints, so the log
  * retains what the topic's settings require and up to a third more. `reached` returns the highest slot that all in-sync
  * voters have; it is called only if something can be trimmed.
  */
@@ -52,6 +52,29 @@ export function nextStep(
 const ONLY_MARK: Trim = { upTo: 0, beforeOffset: 0 }
 /** The retry delay while an in-sync follower lacks a slot that is to be trimmed. */
 const BLOCKED_MS = 1_000
+
+/**
+ * The bytes to drop from a log whose first checkpoint is too far away, as it is after retention was set or lowered. While
+ * records arrive, cuts are a segment apart, so that the checkpoints that they leave can take over. `isExact` allows no surplus.
+ */
+export function surplusBytes(rules: Rules, extent: LogExtent, isExact: boolean): number {
+  const { bytes, segmentBytes } = boundsOf(rules, extent.tableBytes)
+  if (bytes === null || segmentBytes === null) return 0
+  const { logStart, checkpoints, end } = extent
+  const surplus = Math.max(0, end.logBytes - logStart.logBytes - bytes)
+  const firstBytes = (checkpoints[0] ?? end).logBytes - logStart.logBytes
+  return isExact || (surplus >= segmentBytes && firstBytes > 2 * segmentBytes) ? surplus : 0
+}
+
+/** The age at which records expire, and the time between two checkpoints. Undefined if records never expire. */
+export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentMs: number } | undefined {
+  const { ms } = boundsOf(rules, 0)
+  return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
+}
+
+export function isSameRetention(one: Rules, other: Rules): boolean {
+  return (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'] as const).every((name) => one[name] === other[name])
+}
 
 export function isFull(rules: Rules, { logStart, end }: Pick<LogExtent, 'logStart' | 'end'>): boolean {
   const { retentionBytes, onFull } = rules

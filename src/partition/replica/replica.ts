@@ -7,7 +7,7 @@ import type { Effect, Moment, PaxosEvent, Proposal } from '../../paxos/effects.t
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
-import { ENTRY_KIND, type EntryKind } from '../../paxos/state.ts'
+import { ENTRY_KIND, type Checkpoint, type EntryKind } from '../../paxos/state.ts'
 import type { DamageReport } from '../../storage/log-store.ts'
 import { Recorder } from '../../trace/recorder.ts'
 import { notLeader } from '../errors.ts'
@@ -112,6 +112,11 @@ export class Replica<Result> implements TurnTaker {
   /** A peer reports that all slots up to `commit` are chosen. */
   onCommitHint(from: BrokerId, commit: Slot): void {
     this.#push({ kind: 'commitHint', from, commit })
+  }
+
+  /** Drops the entries below a checkpoint that was rebuilt from them. */
+  startLogAt(checkpoint: Checkpoint, parts: readonly Uint8Array[]): void {
+    this.#push({ kind: 'replayed', checkpoint, parts })
   }
 
   /** Requests a turn, so that the listener's `turnEnded` runs soon. */

@@ -18,6 +18,8 @@ export interface GroupState extends PaxosState {
   readonly isElected: boolean
   readonly logStart: number
   readonly sizeBytes: number
+  /** The replica may hold only a part of the log, so its offsets and size are not those of the partition. */
+  readonly isPartial?: boolean
 }
 
 const STATE_TIMEOUT_MS = 1_000
@@ -71,6 +73,7 @@ export class Inspector {
       logStart: partition?.logStart ?? 0,
       highWatermark: partition?.highWatermark ?? 0,
       sizeBytes: store.groupBytes(group),
+      isPartial: partition?.isCurrent === false,
       // Only the leader knows which replicas are in sync. A follower may be missing entries without noticing.
       replicas: paxos
         .progress(clock.moment())

@@ -93,6 +93,7 @@ export function followLeader(core: Core, ballot: Ballot): void {
   invariant(sameBallot(ballot, core.promised), 'A leader is followed at the promised ballot only.')
   invariant(core.role === 'follower', 'Only a follower receives leader messages at its promised ballot.')
   core.leader = ballot.broker
+  core.backlogEnd = undefined
   core.ballot = core.promised
   core.leaderBootId = bootId
   core.preVoteAtMs = NEVER

@@ -84,9 +84,17 @@ export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: n
   return order === 0
 }
 
+/** `passesGate` for a message that carries the leader's commit index, and its entries up to `end`. */
+export function hearsLeader(core: Core, from: BrokerId, message: Pick<Learn, 'ballot' | 'commit'>, end = 0): boolean {
+  if (!passesGate(core, from, message.ballot, message.commit)) return false
+  core.leaderCommit = Math.max(core.leaderCommit, message.commit)
+  core.backlogEnd ??= Math.max(message.commit, end)
+  return true
+}
+
 /** Adopts the leader's log. The entries and the ballot become durable in one persist (docs/protocol.md#accept). */
 export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): void {
-  if (!passesGate(core, from, message.ballot, message.commit)) return
+  if (!hearsLeader(core, from, message, message.base + message.entries.length)) return
   if (!areLinked(core, message.entries, message.base + 1)) return
   if (sameBallot(core.acceptedBallot, message.ballot)) {
     return acceptPart(core, from, { ...message, previous: message.base })
@@ -114,7 +122,7 @@ export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): v
 
 /** Phase 2b: extends a log that this replica has already adopted. */
 export function onAccept(core: Core, from: BrokerId, message: Accept): void {
-  if (!passesGate(core, from, message.ballot, message.commit)) return
+  if (!hearsLeader(core, from, message, message.previous + message.entries.length)) return
   if (!areLinked(core, message.entries, message.previous + 1)) return
   if (!sameBallot(core.acceptedBallot, message.ballot)) {
     return core.send(from, { kind: 'prepareRequest', ballot: message.ballot }, 0)
@@ -179,7 +187,7 @@ export function onLearn(core: Core, from: BrokerId, message: Learn): void {
     pullMore(core, from, message.commit)
     return
   }
-  if (!passesGate(core, from, message.ballot, message.commit)) return
+  if (!hearsLeader(core, from, message)) return
   if (!sameBallot(core.acceptedBallot, message.ballot)) {
     return core.send(from, { kind: 'prepareRequest', ballot: message.ballot }, 0)
   }

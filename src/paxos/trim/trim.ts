@@ -56,6 +56,15 @@ export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'c
   } else if (base !== undefined) core.persistState()
 }
 
+/** Starts the log at a checkpoint that no mark made. A trim or a reset may have passed it meanwhile. */
+export function onReplayed(core: Core, checkpoint: Checkpoint, parts: readonly Uint8Array[]): void {
+  const isPassed = checkpoint.slot <= core.logStart.slot
+  if (isPassed || parts.length > CHECKPOINT_PARTS_MAX || core.storeStatus?.isFenced === true) return
+  const stored = core.checkpoints.find(({ slot }) => slot === checkpoint.slot)
+  beginAt(core, stored ?? checkpoint)
+  persistCheckpoint(core, checkpoint, stored === undefined ? parts : [])
+}
+
 /**
  * Adds a checkpoint if it is worth keeping. In a full list it replaces the newest one. The oldest is the next log
  * start, and frequent marks must not evict it before it is used.

@@ -1,4 +1,4 @@
-import { newestCheckpoint, type GroupLog } from '../index/group-log.ts'
+import type { GroupLog } from '../index/group-log.ts'
 import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
 import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
@@ -42,22 +42,21 @@ interface Sweep {
   readonly budget: Budget
 }
 
-/** Keeps parts above the newest checkpoint: their state record has not been written yet. */
+/** Keeps parts that are newer than the state record: the one that lists them has not been written yet. */
 async function freeParts(
   base: KeyValue,
   index: LogIndex,
   log: GroupLog,
   operations: Operation[],
 ): Promise<void> {
-  const { state, group } = log
+  const { state, stateLsn, group } = log
   if (state === undefined) return
   const named = new Set([state.logStart.slot, ...state.checkpoints.map(({ slot }) => slot)].map(Number))
-  const newest = newestCheckpoint(state)
   const range = { ...groupRange(INDEX_TAG.CHECKPOINT, group), countMax: PART_PAGE_COUNT }
   for (const { key, value } of await base.scan(range)) {
-    const slot = groupNumberOf(key)
-    if (named.has(slot) || slot > newest) continue
+    if (named.has(groupNumberOf(key))) continue
     const part = readPart(key, value)
+    if (part !== undefined && part.lsn > stateLsn) continue
     operations.push({ type: 'del', key })
     if (part !== undefined) index.pending.addGarbage(part.lsn, part.byteLength)
   }

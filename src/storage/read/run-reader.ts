@@ -50,6 +50,21 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
   return withRepairs(log, found.slices)
 }
 
+/** The first slot that does not lie within the first `bytes` of the log's bodies. It reads only the index. */
+export async function slotAfter(index: LogIndex, log: GroupLog, bytes: number): Promise<number> {
+  let next = firstSlotOf(log)
+  for (let left = bytes; ; ) {
+    const slices = await locate(index, log, { from: next, to: next + PAGE * PAGE, bytesMax: Infinity })
+    if (slices.length === 0) return next
+    for (const { run, first, last } of slices) {
+      for (next = first; next <= last; next++) {
+        left -= runEntry(run, next).bodyLength
+        if (left < 0) return next
+      }
+    }
+  }
+}
+
 /** Redirects repaired slots to their repair records. */
 function withRepairs({ repaired }: GroupLog, slices: readonly RunSlice[]): readonly RunSlice[] {
   if (repaired === undefined || repaired.size === 0) return slices

@@ -14,7 +14,7 @@ import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-error
 import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
 import { findTime, readMarks } from './mark-reader.ts'
 import { readPart, type PartId } from './part-reader.ts'
-import type { SlotRange } from './run-reader.ts'
+import { slotAfter, type SlotRange } from './run-reader.ts'
 
 /** The read half of `JournaledStore`. It reports damaged data and never returns it. */
 export abstract class StoreReader {
@@ -140,6 +140,13 @@ export abstract class StoreReader {
     timeOf?: (mark: OffsetMark) => number,
   ): Promise<OffsetMark | undefined> {
     return await this.#read(group, undefined, (log) => findTime(this.index, log, timeMs, timeOf))
+  }
+
+  async findBytes(group: GroupId, bytes: number): Promise<OffsetMark | undefined> {
+    return await this.#read(group, undefined, async (log) => {
+      // Slots rise with offsets, as times do, so the same search finds them.
+      return findTime(this.index, log, await slotAfter(this.index, log, bytes), (mark) => mark.slot)
+    })
   }
 
   async readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]> {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { TopicConfig } from '../../../src/types/topic-settings.ts'
 import type { Topic } from '../../../src/types/topic.ts'
+import { BY_OPERATOR } from '../../access/open-access.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { partitionOn, withTopic } from '../with-topic.ts'
 
@@ -11,6 +13,16 @@ const TUNING = { sweepBytesMin: 1, sweepCountMin: 1 }
 async function appendChunks(cluster: TestCluster, topic: Topic, count: number): Promise<void> {
   for (let done = 0; done < count; done++)
     await cluster.finish(cluster.append(cluster.brokers[0]!.id, topic, CHUNK))
+}
+
+async function configure(cluster: TestCluster, topic: Topic, config: Partial<TopicConfig>): Promise<void> {
+  await cluster.finish(cluster.broker(1).composition.ports.topics.alter(topic.name, { config, partitions: undefined }, undefined, BY_OPERATOR))
+}
+
+async function restartAll(cluster: TestCluster): Promise<void> {
+  for (const id of cluster.ids) await cluster.kill(id)
+  for (const id of cluster.ids) await cluster.open(id)
+  await cluster.allReady()
 }
 
 function assertSameStart(cluster: TestCluster, topic: Topic): void {
@@ -109,9 +121,7 @@ test('a manual trim survives a restart', async (t) => {
   const { cluster, topic } = await withTopic(t)
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   await cluster.finish(cluster.services(1).log.trim(topic, 0, 2))
-  for (const id of cluster.ids) await cluster.kill(id)
-  for (const id of cluster.ids) await cluster.open(id)
-  await cluster.allReady()
+  await restartAll(cluster)
   await cluster.until(() => {
     for (const id of cluster.ids) assert.equal(partitionOn(cluster, id, topic).logStart, 2)
   })
@@ -193,4 +203,83 @@ test('one mark is made at a time, however long its checkpoint takes', async (t) 
   assert.equal(paxos.lastSlot, before + 1)
   busy.mock.restore()
   await cluster.until(() => assert.equal(paxos.checkpoints.length, 1))
+})
+
+/** Waits until the log of every replica starts at the offset, and takes about `bytes` in its store. */
+async function freedUpTo(cluster: TestCluster, topic: Topic, offset: number, bytes: number): Promise<void> {
+  await cluster.until(() => {
+    for (const { id, store } of cluster.brokers) {
+      const { replica, group, logStart } = partitionOn(cluster, id, topic)
+      assert.deepEqual([logStart, replica.paxos.logStart.offset], [offset, offset])
+      assert.ok(store.groupBytes(group) < bytes + 2 * CHUNK.length)
+    }
+  })
+}
+
+test('retentionBytes on an existing topic frees the surplus without further writes, each time it is lowered', async (t) => {
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING })
+  await appendChunks(cluster, topic, 64)
+  await configure(cluster, topic, { retentionBytes: 3.5 * MEBIBYTE })
+  await freedUpTo(cluster, topic, 8, 3.5 * MEBIBYTE)
+  await configure(cluster, topic, { retentionBytes: MEBIBYTE })
+  await freedUpTo(cluster, topic, 48, MEBIBYTE)
+})
+
+test('a log that is too large is cut by a leader that did not see the setting change', async (t) => {
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING })
+  await appendChunks(cluster, topic, 64)
+  for (const { store } of cluster.brokers) t.mock.method(store, 'findBytes', () => new Promise(() => {}))
+  await configure(cluster, topic, { retentionBytes: MEBIBYTE })
+  await cluster.pass(1_000)
+  await restartAll(cluster)
+  await freedUpTo(cluster, topic, 48, MEBIBYTE)
+})
+
+test('retentionMs on an existing topic frees the expired records at once, and keeps the others', async (t) => {
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING })
+  await appendChunks(cluster, topic, 8)
+  await cluster.pass(61_000)
+  await appendChunks(cluster, topic, 2)
+  await configure(cluster, topic, { retentionMs: 60_000 })
+  await freedUpTo(cluster, topic, 8, 2 * CHUNK.length)
+})
+
+test('a manual trim frees its records, and their producers are still known after a reset to there', async (t) => {
+  const { cluster, topic, leader, follower } = await withTopic(t, { tuning: TUNING })
+  await cluster.kill(follower)
+  const append = (seq: number) => {
+    const idempotency = { kind: 'producer', id: 'p', epoch: 1, seq } as const
+    return cluster.finish(cluster.append(leader, topic, CHUNK, { idempotency }))
+  }
+  // The duplicate above the cut is recognized only with the state from below it.
+  for (const seq of [0, 1, 2, 3, 4, 5, 2, 6]) await append(seq)
+  await cluster.finish(cluster.services(leader).log.trim(topic, 0, 5))
+  await cluster.until(() => {
+    for (const id of cluster.others(follower))
+      assert.equal(partitionOn(cluster, id, topic).replica.paxos.logStart.offset, 5)
+  })
+  await cluster.open(follower)
+  await freedUpTo(cluster, topic, 5, 3 * CHUNK.length)
+  await restartAll(cluster)
+  await cluster.until(() => {
+    for (const id of cluster.ids) assert.equal(partitionOn(cluster, id, topic).highWatermark, 7)
+  })
+})
+
+test('after a cut, checkpoints take over and no log is replayed any more', async (t) => {
+  const { cluster, topic, leader } = await withTopic(t, { tuning: TUNING })
+  await appendChunks(cluster, topic, 64)
+  await configure(cluster, topic, { retentionBytes: 3 * MEBIBYTE })
+  const appendSlowly = async (rounds: number) => {
+    for (let round = 0; round < rounds; round++) {
+      await appendChunks(cluster, topic, 8)
+      await cluster.pass(1_500)
+    }
+  }
+  await appendSlowly(12)
+  const partition = partitionOn(cluster, leader, topic)
+  const replays = t.mock.method(partition.replica, 'startLogAt')
+  await appendSlowly(8)
+  assert.equal(replays.mock.callCount(), 0)
+  assert.ok((partition.highWatermark - partition.logStart) * CHUNK.length <= 5 * MEBIBYTE)
 })

@@ -10,6 +10,7 @@ import { Histories } from '../oracles/histories.ts'
 import { Operator } from './operator.ts'
 import { Producer } from './producer.ts'
 import { sleep, type BrokersContext } from '../context.ts'
+import { LogEnds } from '../oracles/log-ends.ts'
 import { TopicOracle } from '../oracles/topic-oracle.ts'
 import { Trimmer } from './trimmer.ts'
 import { TrimOracle } from '../oracles/trim-oracle.ts'
@@ -25,6 +26,7 @@ export class Clients {
   readonly histories = new Histories()
   readonly topicOracle: TopicOracle
   readonly trims: TrimOracle
+  readonly ends: LogEnds
   readonly operator: Operator | undefined
   /** When set, clients finish their current request and stop. */
   isOver = false
@@ -36,6 +38,7 @@ export class Clients {
   constructor(context: BrokersContext, random: Random) {
     this.context = context
     this.topicOracle = new TopicOracle(context.judge)
+    this.ends = new LogEnds(context)
     this.#random = random
     const { swarm } = context
     this.trims = new TrimOracle({

@@ -70,10 +70,12 @@ export class Consumer {
       waitMs: random.pick([0, 200, 1_000]),
       signal: undefined,
     }
+    const checkEnd = this.#clients.ends.asking(topic, partition)
     try {
-      const { batches, logStart, highWatermark } = await broker.ask(async (ports) =>
+      const { batches, logStart, highWatermark, isPartial } = await broker.ask(async (ports) =>
         ports.log.read({ ...request, topic: this.#clients.asKnownTo(ports, topic) }),
       )
+      if (isPartial !== true) checkEnd(highWatermark)
       const records = seenRecords(partition, batches, position)
       const next = position + records.length
       const first = records[0]?.[1] ?? position
@@ -123,6 +125,7 @@ export class Consumer {
     const { context, histories } = this.#clients
     const linearizable = this.#random.chance(0.5)
     const reported = histories.knownEnd(topic, partition)
+    const checkEnd = this.#clients.ends.asking(topic, partition)
     try {
       const broker = this.#clients.anyBroker(this.#random)
       const end = await broker.ask(async (ports) =>
@@ -138,6 +141,7 @@ export class Consumer {
         'watermark',
         () => `the linearizable end of ${topic.name}/${partition} is ${end}; ${reported} was known before`,
       )
+      checkEnd(end)
       return end
     } catch (error) {
       rejectionOf(error)

@@ -235,6 +235,17 @@ export const MUTANTS: readonly BrokersMutant[] = [
     },
   },
   {
+    name: 'copy-is-current',
+    about: 'A replica that is still copying its partition serves its part as the whole log.',
+    swarm: { ...LEADER_CHURN, downMeanMs: 600, readEveryMs: 30 },
+    install: () => {
+      const { prototype } = Partition
+      const original = Object.getOwnPropertyDescriptor(prototype, 'isCurrent')!
+      Object.defineProperty(prototype, 'isCurrent', { ...original, get: () => true })
+      return () => Object.defineProperty(prototype, 'isCurrent', original)
+    },
+  },
+  {
     name: 'responds-before-apply',
     about: 'A broker responds to a topic change before it has applied the change.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },

@@ -1,6 +1,7 @@
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
 import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
+import { Replica } from '../../../src/partition/replica/replica.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
 import { replaced } from '../../support/simulation/mutant.ts'
@@ -68,6 +69,20 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
             const upTo = entry.kind === ENTRY_KIND.TRIM ? (decodeTrim(entry.body)?.upTo ?? 0) : 0
             const body = upTo === 0 ? entry.body : encodeTrim({ upTo, beforeOffset: 0 })
             return apply.call(this, { ...entry, body })
+          },
+      ),
+  },
+  {
+    name: 'replay-drops-rows',
+    about: 'A checkpoint that is rebuilt from the log lacks the deduplication state.',
+    swarm: { ...LEADER_CHURN, ...TRIMS, retentionMs: null, downMeanMs: 1_500, trimEveryMs: 300 },
+    install: () =>
+      replaced(
+        Replica.prototype,
+        'startLogAt',
+        (startLogAt) =>
+          function (this: Replica<unknown>, checkpoint) {
+            startLogAt.call(this, { ...checkpoint, partCount: 0 }, [])
           },
       ),
   },

@@ -1,4 +1,5 @@
 import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import { Partition } from '../../../src/partition/log/partition.ts'
 import type { Configuration } from '../../../src/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../src/types/ids.ts'
 import type { Topic } from '../../../src/types/topic.ts'
@@ -88,6 +89,8 @@ export function whyNotConverged(context: BrokersContext): string | undefined {
       leaderCounts.set(group, (leaderCounts.get(group) ?? 0) + (isLeader ? 1 : 0))
       const lastSlot = lastSlots.get(group) ?? paxos.lastSlot
       lastSlots.set(group, lastSlot)
+      if (paxos.isVoter && process.composition.engine.registry.get(group, Partition)?.isCurrent === false)
+        return `g${group} broker ${broker.id} does not serve reads itself`
       if (paxos.damagedCount > 0)
         return `g${group} broker ${broker.id}: ${paxos.damagedCount} entries are damaged`
       if (paxos.lastSlot !== lastSlot || paxos.commit !== lastSlot)

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -41,6 +42,36 @@ test('Refuses writes on a disk that is nearly full, goes on reading, and takes w
     disk.relieve()
     await within(10_000, async () => assert.equal((await produce(broker.url, 'orders', 'after')).status, 201))
     assert.deepEqual(await values(), [...kept, 'after'])
+    assert.equal((await broker.stop()).code, 0)
+  } finally {
+    disk.remove()
+  }
+})
+
+test('Retention, a trim and a deletion each free space on a disk that refuses writes', async (t) => {
+  const disk = mountSmallDisk(DISK_MIB)
+  if (typeof disk === 'string') return t.skip(disk)
+  try {
+    const broker = await launchBroker(disk.folder, CREATE)
+    t.after(() => broker.stop())
+    const remedies: Record<string, readonly [path: string, request: RequestInit]> = {
+      sized: ['', json('PATCH', { config: { retentionBytes: 4 * MIB } })],
+      aged: ['', json('PATCH', { config: { retentionMs: 1_000 } })],
+      trimmed: ['/partitions/0/trim', json('POST', { beforeOffset: 76 })],
+      deleted: ['', { method: 'DELETE' }],
+    }
+    // 40 MiB per topic, which compress to no less than 30.
+    const value = randomBytes((3 * MIB) / 8).toString('base64')
+    for (const topic of Object.keys(remedies))
+      for (let count = 0; count < 80; count++) assert.equal((await produce(broker.url, topic, value)).status, 201)
+    disk.fill(300 * MIB)
+    await within(10_000, async () => assert.equal((await produce(broker.url, 'sized', 'x')).status, 507))
+    for (const [topic, [path, request]] of Object.entries(remedies)) {
+      const before = disk.freeBytes()
+      const { status } = await call(broker.url, `/v1/topics/${topic}${path}`, request)
+      assert.ok(status < 300, `${topic}: ${status}`)
+      await within(30_000, () => assert.ok(disk.freeBytes() > before + 20 * MIB, topic))
+    }
     assert.equal((await broker.stop()).code, 0)
   } finally {
     disk.remove()
