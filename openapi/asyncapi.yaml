@@ -735,6 +735,9 @@ components:
         keyBase64:
           type: string
           description: "Instead of `key`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
         headers:
           type: object
           additionalProperties:
@@ -1706,6 +1709,9 @@ components:
         base64:
           type: string
           description: "Instead of `value`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
         headers:
           type: object
           additionalProperties:

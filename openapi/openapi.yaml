@@ -246,6 +246,9 @@ components:
         base64:
           type: string
           description: "Instead of `value`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
         headers:
           type: object
           additionalProperties:
@@ -1545,6 +1548,9 @@ components:
         keyBase64:
           type: string
           description: "Instead of `key`: any bytes, in base64."
+        contentType:
+          type: string
+          description: Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
         headers:
           type: object
           additionalProperties:
@@ -2773,7 +2779,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is not yet readable. Omitted if the page has an ETag.
+          description: The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.
           format: int64
         logStart:
           type: integer
@@ -7892,7 +7898,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "503":
-          description: "`no-leader`, `replica-damaged`"
+          description: "`no-leader`, `no-quorum`, `replica-damaged`"
           content:
             application/problem+json:
               schema:

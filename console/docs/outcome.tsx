@@ -37,10 +37,11 @@ export function Outcome({ isOpen, status, summary, tookMs, headers, body, isCut 
   )
 }
 
-/** Indents JSON, unless that would round one of its numbers. */
+/** Indents JSON, unless that would change it, for example by rounding a number. */
 export function indented(text: string): string {
   try {
-    return /\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2)
+    const parsed: unknown = JSON.parse(text)
+    return JSON.stringify(parsed) === text.trim() ? JSON.stringify(parsed, null, 2) : text
   } catch {
     return text
   }

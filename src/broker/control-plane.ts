@@ -83,9 +83,11 @@ export class ControlPlane {
     switch (event.kind) {
       case 'partitions-created':
         this.services.groups.topicsChanged()
+        this.services.directory.changed(event.topic)
         return hosting.created(event.topic, event.placements)
       case 'topic-altered':
         this.services.groups.topicsChanged()
+        this.services.directory.changed(event.topic)
         return hosting.altered(event.topic)
       case 'topic-deleted':
         this.services.groups.topicsChanged()

@@ -115,6 +115,7 @@ function topicsPort(
 ): Ports['topics'] {
   return {
     find: async (name, options) => services().directory.find(name, options),
+    watch: (...call) => services().directory.watch(...call),
     list: (query) => services().directory.list(query),
     suggest: (...call) => servicesIfAny()?.directory.suggest(...call),
     create: async (...call) => {

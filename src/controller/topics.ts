@@ -21,6 +21,7 @@ export class TopicDirectory {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #creating = new Map<string, Promise<{ readonly topic: Topic; readonly created: boolean }>>()
+  readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
 
   constructor(group: MetadataGroup, calls: ControllerCalls) {
     this.#group = group
@@ -40,6 +41,21 @@ export class TopicDirectory {
     if (known !== undefined && !linearizable) return known
     await this.#calls.catchUp()
     return this.#group.metadata.topic(name)
+  }
+
+  watch(name: string, listener: (topic: Topic) => void): () => void {
+    const listeners = this.#watchers.get(name) ?? new Set()
+    this.#watchers.set(name, listeners.add(listener))
+    const topic = this.#group.metadata.topic(name)
+    if (topic !== undefined) listener(topic)
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#watchers.delete(name)
+    }
+  }
+
+  /** This broker has applied a change of the topic's settings or partition count. */
+  changed(topic: Topic): void {
+    for (const listener of this.#watchers.get(topic.name) ?? []) listener(topic)
   }
 
   list(query: TopicQuery): readonly Topic[] {

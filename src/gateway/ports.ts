@@ -40,6 +40,8 @@ export interface Topics {
    * `linearizable` it always asks, so that it also notices a deletion. Errors: 'no-leader', 'no-quorum'.
    */
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
+  /** Calls the listener with the topic now, and after each change of its settings or partition count. The result ends that. */
+  watch(name: string, listener: (topic: Topic) => void): () => void
   list(query: TopicQuery): readonly Topic[]
   /** An existing topic with a similar name. */
   suggest(name: string, isVisible: (name: string) => boolean): string | undefined

@@ -118,8 +118,5 @@ function findBusy(surveyed: Surveyed, topics: readonly Topic[]) {
 
 /** The best replica has counted the most records, which is usually the one that has run the longest. */
 function bestHistoryFirst(a: ReplicaStats, b: ReplicaStats): number {
-  return (
-    b.recentRecords - a.recentRecords ||
-    a.completeFromMs - b.completeFromMs
-  )
+  return b.recentRecords - a.recentRecords || a.completeFromMs - b.completeFromMs
 }

@@ -121,7 +121,9 @@ export function topicStats(surveyed: Surveyed, topic: Topic): TopicStats {
 }
 
 /** Replicas that are still copying a partition know neither its size nor its rate. */
-export function hasCurrent(replicas: readonly ReplicaStats[] | undefined): replicas is readonly ReplicaStats[] {
+export function hasCurrent(
+  replicas: readonly ReplicaStats[] | undefined,
+): replicas is readonly ReplicaStats[] {
   return replicas?.some(({ isBehind }) => !isBehind) === true
 }
 

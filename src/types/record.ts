@@ -78,3 +78,6 @@ export function isFieldGiven(record: Readonly<Record<string, unknown>>, field: s
   if (record[field] !== null) return record[field] !== undefined
   return field === 'value' && !isFieldGiven(record, 'text') && !isFieldGiven(record, 'base64')
 }
+
+/** Stored batches are checked against it, so it can never be lowered. */
+export const CONTENT_TYPE_BYTES_MAX = 1024

@@ -46,6 +46,7 @@ export class FakeLog implements Log {
   /** Overrides the leader, which is the first replica by default. */
   readonly leaders = new Map<number, BrokerId | undefined>()
   /** Partitions whose reads report that there is no leader. */
+  isPartial = false
   readonly leaderless = new Set<number>()
   nowMs: () => number = Date.now
   /** Called before each append: throw here to refuse, return a promise to hold it up. */
@@ -200,7 +201,13 @@ export class FakeLog implements Log {
       bytes += batch.byteLength
     }
     const isLeaderless = this.leaderless.has(request.partition)
-    return { batches, logStart: state.logStart, highWatermark: state.highWatermark, isLeaderless }
+    return {
+      batches,
+      logStart: state.logStart,
+      highWatermark: state.highWatermark,
+      isLeaderless,
+      isPartial: this.isPartial,
+    }
   }
 
   #checkRange(state: FakePartition, offset: number): void {

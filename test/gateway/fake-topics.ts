@@ -14,6 +14,7 @@ export class FakeTopics implements Topics {
   #idCount = 0
   #groupCount = 0
   createCount = 0
+  readonly watchers = new Map<(topic: Topic) => void, string>()
 
   constructor(log: FakeLog, brokers: readonly BrokerId[]) {
     this.#log = log
@@ -43,6 +44,13 @@ export class FakeTopics implements Topics {
 
   find(name: string): Promise<Topic | undefined> {
     return Promise.resolve(this.#topics.get(name))
+  }
+
+  watch(name: string, listener: (topic: Topic) => void): () => void {
+    this.watchers.set(listener, name)
+    const topic = this.#topics.get(name)
+    if (topic !== undefined) listener(topic)
+    return () => void this.watchers.delete(listener)
   }
 
   list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[] {
@@ -101,6 +109,7 @@ export class FakeTopics implements Topics {
       revision: topic.revision + 1,
     }
     this.#topics.set(name, altered)
+    for (const [listener, watched] of this.watchers) if (watched === name) listener(altered)
     return Promise.resolve(altered)
   }
 

@@ -35,7 +35,7 @@ export class OnePartition {
     this.sent = sent
     this.failures = failures
     this.partition = new Partition({
- replays: new Replays(),
+      replays: new Replays(),
       ...replicaOptions,
       ...emptyGroup(replicaOptions.group, replicaOptions.recovered.state),
       config: DEFAULT_TOPIC_CONFIG,

@@ -9,6 +9,7 @@ export interface SynodRecord {
   readonly key?: string
   /** Replaces `key` if the key is not UTF-8. `keyBytesOf` handles both. */
   readonly keyBase64?: string
+  /** From `JSON.parse`, which rounds integers beyond 2^53. `readBytes` returns the stored JSON. */
   readonly value?: unknown
   readonly text?: string
   readonly base64?: string
@@ -27,6 +28,8 @@ export interface RecordInput {
   readonly value?: unknown
   readonly text?: string
   readonly base64?: string
+  /** With a JSON type, `text` is stored as JSON, byte for byte. That keeps numbers which JavaScript would round. */
+  readonly contentType?: string
   readonly headers?: Readonly<Record<string, string>>
   /** More headers, with values of any bytes. */
   readonly headersBase64?: Readonly<Record<string, string>>

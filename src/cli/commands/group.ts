@@ -135,7 +135,7 @@ async function list(
       EXIT.tryAgain,
       'Groups may be missing from this list, because the brokers that store them are unavailable.',
       {
-        hint: 'synod status shows which brokers are down.',
+        hint: 'synod broker list shows which brokers are down.',
       },
     )
 }

@@ -3,7 +3,7 @@ import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { depthOf } from '../json-members.ts'
+import { depthOf, memberSources } from '../json-members.ts'
 import { BATCH_LIMITS, LineSource } from '../line-source.ts'
 import { countText, type Output } from '../output.ts'
 import { recordProgressBar } from '../progress-bar.ts'
@@ -88,28 +88,28 @@ export async function produce(
  * a request body without a content type would.
  */
 function recordOf(line: string, lineNumber: number, options: ProduceOptions): string {
-  const parsed = options.text === true ? undefined : parseJson(line)
-  const isValue = parsed !== undefined && depthOf(line) <= JSON_DEPTH_MAX
+  const isValue = options.text !== true && isJson(line) && depthOf(line) <= JSON_DEPTH_MAX
   const parts = [isValue ? `"value":${line}` : `"text":${JSON.stringify(line)}`]
-  const key = options.keyField === undefined ? options.key : keyOf(parsed, options.keyField, lineNumber)
+  const key = options.keyField === undefined ? options.key : keyOf(line, options.keyField, lineNumber)
   if (key !== undefined) parts.push(`"key":${JSON.stringify(key)}`)
   if (options.partition !== undefined) parts.push(`"partition":${options.partition}`)
   return `{${parts.join(',')}}`
 }
 
-function parseJson(line: string): { readonly value: unknown } | undefined {
+function isJson(line: string): boolean {
   try {
-    return { value: JSON.parse(line) as unknown }
+    JSON.parse(line)
+    return true
   } catch {
-    return undefined
+    return false
   }
 }
 
-function keyOf(parsed: { readonly value: unknown } | undefined, field: string, lineNumber: number): string {
-  const object = parsed?.value
-  const isObject = typeof object === 'object' && object !== null && Object.hasOwn(object, field)
-  const key: unknown = isObject ? (object as Record<string, unknown>)[field] : undefined
-  if (typeof key === 'string' || typeof key === 'number') return String(key)
+/** A number is used as it is written, because parsing would round a 64-bit id. */
+function keyOf(line: string, field: string, lineNumber: number): string {
+  const source = (/^\s*\{/.test(line) && isJson(line) ? memberSources(line).get(field) : undefined) ?? ''
+  if (source.startsWith('"')) return JSON.parse(source) as string
+  if (/^[-\d]/.test(source)) return source
   throw new CommandError(
     EXIT.refused,
     `Line ${lineNumber} has no string or number field '${field}' to use as the key.`,

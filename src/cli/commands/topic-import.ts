@@ -62,7 +62,12 @@ export async function placementOf(name: string, options: ImportOptions, output: 
     getTopic(options.url, name),
   )
   const partitioner = config['partitioner'] === 'murmur2' ? 'murmur2' : 'crc32'
-  return { partitionCount: partitions.length, partitioner, isRepartitioned: options.repartition === true }
+  return {
+    partitionCount: partitions.length,
+    partitioner,
+    isRepartitioned: options.repartition === true,
+    keylessCount: 0,
+  }
 }
 
 /**

@@ -28,6 +28,8 @@ export interface Placement {
   readonly partitioner: Partitioner
   /** Whether to ignore the partitions in the file. */
   readonly isRepartitioned: boolean
+  /** How many lines without a key have been placed. */
+  keylessCount: number
 }
 
 const BATCH_FIELDS = [
@@ -36,12 +38,13 @@ const BATCH_FIELDS = [
   'value',
   'text',
   'base64',
+  'contentType',
   'headers',
   'headersBase64',
   'timestamp',
 ] as const
 /** `topic` and `offset` describe the record's origin and are ignored. */
-const FIELDS = ['topic', 'offset', 'partition', 'contentType', ...BATCH_FIELDS] as const
+const FIELDS = ['topic', 'offset', 'partition', ...BATCH_FIELDS] as const
 /**
  * Stays below the broker's request limit of 4 MiB. Only text can exceed this, because JSON escapes make it up to six
  * times longer.
@@ -60,15 +63,11 @@ export function recordOfLine(line: string, lineNumber: number, placement: Placem
   for (const name of sources.keys()) if (!Object.hasOwn(parsed, name)) sources.delete(name)
   const isChosen = placement.isRepartitioned || parsed.partition === undefined
   const partition = isChosen
-    ? chosenPartition(parsed, lineNumber, placement)
+    ? chosenPartition(parsed, placement)
     : namedPartition(parsed, lineNumber, placement)
   const common = { lineNumber, partition, isChosen, bytes: Buffer.byteLength(line) }
-  // A batch has no field for a content type.
-  if (
-    parsed.contentType !== undefined ||
-    (typeof parsed.text === 'string' && common.bytes > BATCHED_BYTES_MAX)
-  )
-    return { ...common, body: singleOf(parsed, sources, lineNumber) }
+  if (typeof parsed.text === 'string' && common.bytes > BATCHED_BYTES_MAX)
+    return { ...common, body: singleOf(parsed, parsed.text, lineNumber) }
   const members = BATCH_FIELDS.flatMap((name) => {
     const source = sources.get(name)
     return source === undefined ? [] : [`"${name}":${source}`]
@@ -109,25 +108,20 @@ function namedPartition({ partition }: Line, lineNumber: number, { partitionCoun
   )
 }
 
-/** Hashes the key like the cluster. Without a key, uses the line number, so that a repeated import agrees. */
-function chosenPartition(
-  { key, keyBase64 }: Line,
-  lineNumber: number,
-  { partitioner, partitionCount }: Placement,
-): number {
+/** Hashes the key like the cluster. Lines without a key take turns, which a repeated import does in the same way. */
+function chosenPartition({ key, keyBase64 }: Line, placement: Placement): number {
+  const { partitioner, partitionCount } = placement
   if (typeof key === 'string') return hashPartition(partitioner, key, partitionCount)
   if (typeof keyBase64 === 'string')
     return hashPartition(partitioner, Buffer.from(keyBase64, 'base64'), partitionCount)
-  return (lineNumber - 1) % partitionCount
+  return placement.keylessCount++ % partitionCount
 }
 
-function singleOf(parsed: Line, sources: ReadonlyMap<string, string>, lineNumber: number): SingleRecord {
-  const { contentType, key, keyBase64, text, base64, timestamp } = parsed
-  const source = sources.get('value') ?? text
-  const [given, encoding] = source === undefined ? [base64, 'base64' as const] : [source, 'utf8' as const]
-  if ((contentType !== undefined && typeof contentType !== 'string') || typeof given !== 'string')
-    throw refused(lineNumber, 'has a contentType that is invalid or lacks a value', FIELDS_HINT)
-  const value = Buffer.from(given, encoding)
+function singleOf(parsed: Line, text: string, lineNumber: number): SingleRecord {
+  const { contentType, key, keyBase64, timestamp } = parsed
+  if (contentType !== undefined && typeof contentType !== 'string')
+    throw refused(lineNumber, 'has a contentType that is not a string', FIELDS_HINT)
+  const value = Buffer.from(text)
   const headers: Record<string, string> = {}
   if (contentType !== undefined) headers['content-type'] = onWire(contentType)
   if (typeof timestamp === 'string') headers['record-timestamp'] = timestamp

@@ -210,6 +210,12 @@ export const recordInputSchema = z
     value: z.unknown().optional().describe('Any JSON; kept byte for byte.'),
     text: z.string().optional().describe('Instead of `value`: a string.'),
     base64: z.string().optional().describe('Instead of `value`: any bytes, in base64.'),
+    contentType: z
+      .string()
+      .optional()
+      .describe(
+        'Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.',
+      ),
     headers: headersSchema.optional(),
     headersBase64: z
       .record(z.string(), z.string())

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import type { Claim } from '../../limits/pool.ts'
 import type { ConnectionAccount } from '../server/connection-account.ts'
-import type { Log, ReadResult } from '../ports.ts'
+import type { Log, ReadResult, Topics } from '../ports.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
@@ -19,8 +19,6 @@ const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
 /** A reader's place covers a chunk of this size, so that a live record costs no bookkeeping. */
 const FREE_CHUNK_BYTES = 2_048
-/** How often a reader of the whole topic checks for new partitions. */
-const GROWTH_CHECK_MS = 20_000
 
 export interface FollowOptions {
   /** It is charged for each partition, and for each chunk until the next one is requested. */
@@ -34,8 +32,8 @@ export interface FollowOptions {
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number
-  /** Refreshes the topic to discover new partitions. If undefined, only the initial partitions are read. */
-  readonly findTopic: ((name: string) => Promise<Topic | undefined>) | undefined
+  /** Reports new partitions. If undefined, only the initial partitions are read. */
+  readonly topics: Pick<Topics, 'watch'> | undefined
 }
 
 /** The records of one partition from `fromOffset` (inclusive) to `nextOffset` (exclusive). */
@@ -91,7 +89,7 @@ export class TopicFollower {
   #openCount = 0
   #catchUpReads = 0
   #readyBytes = 0
-  #grewAtMs: number
+  #unwatch: (() => void) | undefined
   /** Each open cursor is in one of these three lists, is being read, or is backing off after a failure. */
   #behind: ReadCursor[] = []
   #atTail: ReadCursor[] = []
@@ -111,7 +109,6 @@ export class TopicFollower {
     this.#topic = topic
     this.#options = options
     this.#cursorCount = starts.size
-    this.#grewAtMs = options.timers.nowMs()
     // Every pending read listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#abort.signal)
     for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
@@ -150,8 +147,8 @@ export class TopicFollower {
         throw error
       }
       if (this.#openCount === 0) return undefined
+      this.#unwatch ??= this.#options.topics?.watch(this.#topic.name, (topic) => this.#grow(topic))
       this.#startReads()
-      this.#checkForNewPartitions()
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
   }
@@ -160,6 +157,7 @@ export class TopicFollower {
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
+    this.#unwatch?.()
     this.#abort.abort()
     for (const timer of this.#retryTimers) timer.cancel()
     this.#retryTimers.clear()
@@ -313,20 +311,8 @@ export class TopicFollower {
   }
 
   /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
-  #checkForNewPartitions(): void {
-    const nowMs = this.#options.timers.nowMs()
-    const { findTopic } = this.#options
-    if (findTopic === undefined || nowMs - this.#grewAtMs < GROWTH_CHECK_MS) return
-    this.#grewAtMs = nowMs
-    findTopic(this.#topic.name).then(
-      (topic) => this.#grow(topic),
-      // Ignore a failed lookup. If the topic was deleted, the reads report that.
-      () => undefined,
-    )
-  }
-
-  #grow(topic: Topic | undefined): void {
-    if (this.#isStopped || topic === undefined || topic.id !== this.#topic.id) return
+  #grow(topic: Topic): void {
+    if (this.#isStopped || topic.id !== this.#topic.id) return
     if (topic.partitions.length <= this.#cursorCount) return
     for (const { partition } of topic.partitions.slice(this.#cursorCount)) this.#open(partition, 0)
     this.#cursorCount = topic.partitions.length

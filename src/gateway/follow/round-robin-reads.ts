@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 
 import { invariant } from '../../types/invariant.ts'
 import type { Topic } from '../../types/topic.ts'
-import type { Freshness, Log, ReadResult } from '../ports.ts'
+import type { Freshness, Log, ReadResult, Topics } from '../ports.ts'
 
 /** Partitions that are read at the same time for one page. */
 const CONCURRENT_READS_MAX = 8
@@ -58,34 +58,39 @@ export async function* readRoundRobin(
   }
 }
 
-/** Resolves when any partition has a new record, or on timeout. Ignores errors, because the next read reports them. */
+/**
+ * Resolves when any partition has a new record, or on timeout. Ignores errors, because the next read reports them. The
+ * result includes the partitions that were added meanwhile.
+ */
 export async function awaitAny(
-  log: Log,
-  { topic, positions }: Pick<RoundRobinReads, 'topic' | 'positions'>,
-  wait: { readonly waitMs: number; readonly signal: AbortSignal },
-): Promise<void> {
-  invariant(wait.waitMs > 0, 'The wait time is positive.')
+  { log, topics }: { readonly log: Log; readonly topics: Pick<Topics, 'watch'> },
+  reads: RoundRobinReads,
+  { waitMs, signal: left }: { readonly waitMs: number; readonly signal: AbortSignal },
+): Promise<RoundRobinReads> {
+  invariant(waitMs > 0, 'The wait time is positive.')
   const over = new AbortController()
-  const signal = AbortSignal.any([over.signal, wait.signal])
+  const signal = AbortSignal.any([over.signal, left])
   // Each partition's read listens to this signal, and there can be a thousand.
   setMaxListeners(0, signal)
-  const waits = [...positions].map(([partition, fromOffset]) =>
-    log
-      .read({
-        topic,
-        partition,
-        fromOffset,
-        recordsMax: 1,
-        bytesMax: 1,
-        waitMs: wait.waitMs,
-        signal,
-        isFollowing: true,
-      })
-      .then(
-        () => undefined,
-        () => undefined,
-      ),
-  )
-  await Promise.race(waits)
+  let { topic } = reads
+  const positions = new Map(reads.positions)
+  let unwatch: (() => void) | undefined
+  await new Promise((end) => {
+    const wait = (partition: number, fromOffset: number) =>
+      void log
+        .read({ topic, partition, fromOffset, recordsMax: 1, bytesMax: 1, waitMs, signal, isFollowing: true })
+        .then(end, end)
+    for (const [partition, fromOffset] of positions) wait(partition, fromOffset)
+    unwatch = topics.watch(topic.name, (changed) => {
+      if (changed.id !== topic.id || changed.partitions.length <= positions.size) return
+      topic = changed
+      for (const { partition } of topic.partitions.slice(positions.size)) {
+        positions.set(partition, 0)
+        wait(partition, 0)
+      }
+    })
+  })
+  unwatch?.()
   over.abort()
+  return { ...reads, topic, positions }
 }

@@ -73,7 +73,7 @@ async function follow(
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
       timers,
-      findTopic: target.isWholeTopic ? (name) => ports.topics.find(name) : undefined,
+      topics: target.isWholeTopic ? ports.topics : undefined,
     })
     const pieces = (chunk: Chunk) => events.of(chunk)
     const problem = await streamRecords(follower, response, {

@@ -31,7 +31,6 @@ export async function readTopic(
   context: RequestContext,
   { query }: { readonly query: Query },
 ): Promise<void> {
-  const log = logOf(context)
   const bounds = pageBounds(query)
   const waitMs = pageWaitMs(query)
   const target = await findTarget(context, {
@@ -43,7 +42,7 @@ export async function readTopic(
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)
   const positions = await startOffsets(context, target, wanted)
-  const reads: RoundRobinReads = {
+  let reads: RoundRobinReads = {
     topic: target.topic,
     positions,
     firstPartition: target.firstPartition,
@@ -55,7 +54,7 @@ export async function readTopic(
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
     const signal = disconnectSignal(response, watchRequest(context, response, 'poll'))
-    await awaitAny(log, reads, { waitMs, signal })
+    reads = await awaitAny({ log: logOf(context), topics: context.ports.topics }, reads, { waitMs, signal })
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return

@@ -45,7 +45,7 @@ export async function handleStream(
     ends,
     bytesMax: CHUNK_BYTES_MAX,
     timers,
-    findTopic: follows && target.isWholeTopic ? (name) => topics.find(name) : undefined,
+    topics: follows && target.isWholeTopic ? topics : undefined,
   })
   response.writeHead(200, streamHeaders('application/x-ndjson'))
   response.flushHeaders()

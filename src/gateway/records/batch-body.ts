@@ -1,12 +1,20 @@
+import { asBuffer } from '../../codec/bytes.ts'
 import { SynodError } from '../../errors.ts'
 import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
-import { isFieldGiven, type RecordDraft, type RecordHeader } from '../../types/record.ts'
+import {
+  CONTENT_TYPE_BYTES_MAX,
+  isFieldGiven,
+  type RecordDraft,
+  type RecordHeader,
+} from '../../types/record.ts'
 import type { PlacedDraft } from './append.ts'
-import { parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
+import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
 import { OPEN_BRACKET, skipBlank } from './json-syntax.ts'
 import {
   checkHeaders,
   checkUnicode,
+  isHeaderText,
+  isJsonType,
   parseBase64,
   parseKey,
   RECORD_HEADERS_MAX,
@@ -21,6 +29,7 @@ const RECORD_FIELDS = [
   'value',
   'text',
   'base64',
+  'contentType',
   'headers',
   'headersBase64',
   'partition',
@@ -118,16 +127,43 @@ function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceO
   )
   const headers: RecordHeader[] = []
   for (const field of HEADER_FIELDS) addHeaders(headers, record, field, pointer)
+  const draft = {
+    key,
+    headers,
+    contentType: contentTypeOf(record, pointer),
+    timestampMs: timestampOf(record, pointer),
+    ...valueOf(record, pointer, sourceOf),
+  }
   return {
-    draft: {
-      key,
-      headers,
-      contentType: undefined,
-      timestampMs: timestampOf(record, pointer),
-      ...valueOf(record, pointer, sourceOf),
-    },
+    draft: inFormOfType(draft, pointer),
     partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
   }
+}
+
+/** The content type becomes a header when the value is read on its own. */
+function contentTypeOf(record: JsonObject, pointer: string): string | undefined {
+  const text = optionalText(record, 'contentType', pointer)
+  if (text === undefined || text === '') return undefined
+  const makeError = invalidAt(pointer, 'contentType')
+  if (Buffer.byteLength(text) > CONTENT_TYPE_BYTES_MAX || !isHeaderText(text))
+    throw makeError(
+      'The content type is too long, or has control characters.',
+      `Write it as image/png, in at most ${CONTENT_TYPE_BYTES_MAX} bytes.`,
+    )
+  checkUnicode(text, makeError)
+  return text
+}
+
+/** A value with a JSON content type is JSON, as in a request for a single record. Errors: 'invalid-field'. */
+export function inFormOfType(draft: RecordDraft, pointer: string): RecordDraft {
+  if (!isJsonType(draft.contentType) || draft.form === 'json' || draft.form === 'tombstone') return draft
+  const value = withoutBom(asBuffer(draft.value))
+  if (isJson(value)) return { ...draft, form: 'json', value }
+  throw invalid(
+    pointer,
+    'The content type says JSON, but the value is not valid JSON.',
+    'Correct one of the two.',
+  )
 }
 
 function valueOf(

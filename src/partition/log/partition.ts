@@ -35,7 +35,8 @@ interface RecordResources {
   readonly time: RecordTime
 }
 
-type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig; readonly replays: Replays }
+type PartitionOptions = GroupStart &
+  RecordResources & { readonly config: TopicConfig; readonly replays: Replays }
 
 /** The kind of all groups that hold users' records. */
 export function recordsKind(resources: RecordResources): GroupKind<Partition> {

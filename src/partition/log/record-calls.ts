@@ -140,8 +140,7 @@ async function freshEnough(
   const needed = neededEnd(fromOffset, freshness)
   // A leader that has just started may not have applied its whole log yet.
   const isUnsure = needed > partition.highWatermark || (!isAnyReplica && !partition.isCurrent)
-  if (freshness?.consistency === 'linearizable' || isUnsure)
-    await partition.replica.readBarrier()
+  if (freshness?.consistency === 'linearizable' || isUnsure) await partition.replica.readBarrier()
   if (needed > partition.highWatermark) throw outOfRange(needed, partition.highWatermark)
   return partition
 }

@@ -73,7 +73,9 @@ export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentM
 }
 
 export function isSameRetention(one: Rules, other: Rules): boolean {
-  return (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'] as const).every((name) => one[name] === other[name])
+  return (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'] as const).every(
+    (name) => one[name] === other[name],
+  )
 }
 
 export function isFull(rules: Rules, { logStart, end }: Pick<LogExtent, 'logStart' | 'end'>): boolean {

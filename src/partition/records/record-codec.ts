@@ -1,11 +1,17 @@
 import { Buffer, isUtf8 } from 'node:buffer'
-import type { RecordDraft, RecordForm, RecordHeader, StoredRecord, TextOrBytes } from '../../types/record.ts'
+import {
+  CONTENT_TYPE_BYTES_MAX,
+  type RecordDraft,
+  type RecordForm,
+  type RecordHeader,
+  type StoredRecord,
+  type TextOrBytes,
+} from '../../types/record.ts'
 import { SynodError } from '../../errors.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 export const KEY_BYTES_MAX = 64 * 1024
-export const CONTENT_TYPE_BYTES_MAX = 1024
 export const HEADERS_PER_RECORD_MAX = 128
 export const HEADER_NAME_BYTES_MAX = 256
 export const HEADER_VALUE_BYTES_MAX = 32 * 1024

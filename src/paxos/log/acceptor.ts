@@ -85,7 +85,12 @@ export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: n
 }
 
 /** `passesGate` for a message that carries the leader's commit index, and its entries up to `end`. */
-export function hearsLeader(core: Core, from: BrokerId, message: Pick<Learn, 'ballot' | 'commit'>, end = 0): boolean {
+export function hearsLeader(
+  core: Core,
+  from: BrokerId,
+  message: Pick<Learn, 'ballot' | 'commit'>,
+  end = 0,
+): boolean {
   if (!passesGate(core, from, message.ballot, message.commit)) return false
   core.leaderCommit = Math.max(core.leaderCommit, message.commit)
   core.backlogEnd ??= Math.max(message.commit, end)

@@ -53,7 +53,7 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
 /** The first slot that does not lie within the first `bytes` of the log's bodies. It reads only the index. */
 export async function slotAfter(index: LogIndex, log: GroupLog, bytes: number): Promise<number> {
   let next = firstSlotOf(log)
-  for (let left = bytes; ; ) {
+  for (let left = bytes; ;) {
     const slices = await locate(index, log, { from: next, to: next + PAGE * PAGE, bytesMax: Infinity })
     if (slices.length === 0) return next
     for (const { run, first, last } of slices) {

@@ -107,6 +107,19 @@ describe('synod produce', () => {
     )
   })
 
+  test('takes a number as the key exactly as it is written', async (t) => {
+    const cluster = await startFakeCluster(t, storing())
+    const ids = ['1850000000000000001', '1850000000000000002', '-0.10000000000000000001']
+    await produce(ids.map((id) => `{"a":{"id":1}, "id": ${id}}\n`).join(''), {
+      url: cluster.url,
+      keyField: 'id',
+    })
+    const keys = cluster.requests.flatMap(({ body }) =>
+      [...body.matchAll(/"key":"(.*?)"/g)].map(([, key]) => key),
+    )
+    assert.deepEqual(keys, ids)
+  })
+
   test('tries again with the same idempotency key when there is no leader, no answer or no outcome', async (t) => {
     const store = storing()
     let tries = 0

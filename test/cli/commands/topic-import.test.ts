@@ -76,7 +76,7 @@ const LINES = [
 ].join('\n')
 
 describe('synod topic import', () => {
-  test('keeps partition order, sends typed records alone, and skips duplicates', async (t) => {
+  test('keeps partition order, batches typed records too, and skips duplicates', async (t) => {
     const cluster = await startTopic(t, 2)
     assert.deepEqual(await run(cluster, LINES), ['Stored 4 records in orders.'])
     const sent = cluster.requests
@@ -85,9 +85,11 @@ describe('synod topic import', () => {
       .sort()
     assert.deepEqual(sent, [
       ['batches', '0', '{"records":[{"text":"b","partition":1}]}'],
-      ['batches', '0', '{"records":[{"value":1.0,"partition":0}]}'],
-      ['batches', '2', '{"records":[{"key":"d","partition":0}]}'],
-      ['records?partition=0', '1', 'c'],
+      [
+        'batches',
+        '0',
+        '{"records":[{"value":1.0,"partition":0},{"text":"c","contentType":"text/plain","partition":0},{"key":"d","partition":0}]}',
+      ],
     ])
     assert.deepEqual(await run(cluster, LINES), [
       'Stored 0 records in orders; skipped 4 records from an earlier run.',

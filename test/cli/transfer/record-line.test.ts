@@ -3,13 +3,13 @@ import { describe, test } from 'node:test'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
-const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false } as const
+const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false, keylessCount: 0 } as const
 
 describe('recordOfLine', () => {
   test('treats null as an absent field', () => {
     const line = '{"partition":null,"key":null,"value":null,"text":"a","contentType":null}'
-    assert.equal(recordOfLine(line, 1, KEPT).body, '{"text":"a","partition":0}')
-    assert.equal(recordOfLine('{"value":null}', 1, KEPT).body, '{"value":null,"partition":0}')
+    assert.equal(recordOfLine(line, 1, { ...KEPT }).body, '{"text":"a","partition":0}')
+    assert.equal(recordOfLine('{"value":null}', 1, { ...KEPT }).body, '{"value":null,"partition":0}')
   })
 
   test('keeps the source text of batch fields and drops topic and offset', () => {
@@ -24,31 +24,27 @@ describe('recordOfLine', () => {
     })
   })
 
-  test('sends a record with a content type in its own request', () => {
-    const { body } = recordOfLine(
-      '{"partition":0,"key":"k","base64":"AP8=","contentType":"image/ü","headers":{"a":"é"}}',
-      1,
-      KEPT,
-    )
-    assert.deepEqual(body, {
+  test('sends only text that is too long for a batch in its own request', () => {
+    const text = '\0'.repeat(900_000)
+    const fields = { key: 'k', text, contentType: 'text/ü', headers: { a: 'é' }, partition: 0 }
+    assert.deepEqual(recordOfLine(JSON.stringify(fields), 1, KEPT).body, {
       query: { key: 'k' },
-      value: Buffer.from([0, 255]),
+      value: Buffer.from(text),
       headers: {
-        'content-type': Buffer.from('image/ü').toString('latin1'),
+        'content-type': Buffer.from('text/ü').toString('latin1'),
         'record-headers-base64': 'a=w6k=',
       },
     })
-  })
-
-  test('sends text that is too long for a batch in its own request', () => {
-    const text = '\0'.repeat(900_000)
-    const { body } = recordOfLine(JSON.stringify({ partition: 0, text }), 1, KEPT)
-    assert.deepEqual(body, { query: {}, value: Buffer.from(text), headers: {} })
+    const short = JSON.stringify({ ...fields, text: 'a' })
+    assert.equal(recordOfLine(short, 1, KEPT).body, short)
   })
 
   test('chooses a partition if the line has none, or with --repartition', () => {
-    const places = (line: string, isRepartitioned: boolean): number[] =>
-      [1, 2, 3, 4, 5].map((number) => recordOfLine(line, number, { ...KEPT, isRepartitioned }).partition)
+    const places = (line: string, isRepartitioned: boolean): number[] => {
+      const placement = { ...KEPT, isRepartitioned }
+      // The lines in between may be blank or have keys.
+      return [2, 4, 6, 8, 10].map((number) => recordOfLine(line, number, placement).partition)
+    }
     assert.deepEqual(places('{"text":"a"}', false), [0, 1, 2, 3, 0])
     const [place = -1, ...others] = places('{"key":"ada","text":"a","partition":1}', true)
     assert.ok(others.every((other) => other === place))
@@ -65,7 +61,6 @@ describe('recordOfLine', () => {
       ['{"problem":{"status":410}}', /^Line 3 is a problem/],
       ['{"txt":"a"}', /^Line 3 has an unknown field 'txt'\.$/],
       ['{"text":"a","partition":4}', /^Line 3 has partition 4, but the partition count is 4\.$/],
-      ['{"contentType":"text/plain"}', /^Line 3 has a contentType/],
     ] as const)
       assert.throws(
         () => recordOfLine(line, 3, KEPT),

@@ -53,3 +53,14 @@ test('a shard samples a limited number of groups, and prefers those that callers
   assert.equal(after.length, 11)
   assert.ok(!after.includes(before[0]!) && !after.includes(ref.name))
 })
+
+test('a partition of which no replica has caught up has an unknown lag', async (t) => {
+  const { cluster, topic, produce, describe } = await groupScene(t)
+  await produce('abc')
+  assert.equal((await describe()).lag, 3)
+  for (const broker of cluster.brokers) {
+    const { paxos } = broker.partition(topic.partitions[0]!.group)!.replica
+    t.mock.getter(paxos, 'backlogEnd', () => paxos.commit + 1)
+  }
+  assert.equal((await describe()).unknownPartitions, 1)
+})

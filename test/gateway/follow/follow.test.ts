@@ -16,7 +16,7 @@ const defaults: FollowOptions = {
   ends: undefined,
   bytesMax: 4_096,
   timers: SYSTEM_CLOCK,
-  findTopic: undefined,
+  topics: undefined,
 }
 
 function withTopic(partitions = 1) {
@@ -275,16 +275,14 @@ test('does not spin when reads come back empty without having waited', async () 
 test('notices partitions that are added and reads them from their first record', async () => {
   const timers = new VirtualTimers()
   const { ports, topic } = withTopic(1)
-  const follower = follow(ports, topic, { 0: 0 }, { timers, findTopic: (name) => ports.topics.find(name) })
+  const follower = follow(ports, topic, { 0: 0 }, { timers, topics: ports.topics })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   const grown = await ports.topics.alter('t', { config: {}, partitions: 2 }, undefined)
   ports.log.put(grown, 1, [{ value: Buffer.from('early') }])
-  await timers.advance(20_000)
-  fill(ports, topic, 0, 1)
-  assert.equal((await first)?.partition, 0)
-  assert.deepEqual((await follower.next())?.partition, 1)
+  assert.equal((await first)?.partition, 1, 'No time has passed.')
   follower.stop()
+  assert.equal(ports.topics.watchers.size, 0)
 })
 
 test('fails rather than leave out an offset', async () => {

@@ -51,6 +51,16 @@ test('the content type defaults by form, and a tombstone has no body', async (t)
   assert.deepEqual([tombstone.status, tombstone.headers.get('record-key')], [204, 'k'])
 })
 
+test('a record that only the leader has yet is found', async (t) => {
+  const { api, ports, topic } = await openWithTopic(t)
+  const read = ports.log.read.bind(ports.log)
+  ports.log.read = (request) => {
+    if (request.freshness?.consistency === 'linearizable') ports.log.put(topic, 0, [{ value: 'new' }])
+    return read(request)
+  }
+  await api.get('/v1/topics/t/partitions/0/records/0').expect(200, 'new')
+})
+
 test('HEAD returns only the headers', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.log.put(ports.topics.add('t'), 0, [{ value: 'hello' }])

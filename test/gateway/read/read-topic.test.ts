@@ -81,6 +81,27 @@ test('a long poll returns the first record of any partition, or an empty page on
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 0))
 })
 
+test('a long poll returns a record of a partition that was added while it waited', async (t) => {
+  const gateway = await openGateway(t)
+  const { topics, log } = gateway.ports
+  topics.add('t')
+  const waiting = pageOf(gateway, '?wait=60s')
+  await eventually(() => assert.equal(log.waitingCount, 1))
+  log.put(await topics.alter('t', { config: {}, partitions: 2 }, undefined), 1, [{ value: 'news' }])
+  assert.deepEqual(places(await waiting), ['1@0'])
+  assert.equal(topics.watchers.size, 0)
+})
+
+test('no page from a partial copy is up to date, or names a high watermark', async (t) => {
+  const { call, ports, topic } = await openWithTopic(t)
+  ports.log.put(topic, 0, [{ value: 'a' }])
+  ports.log.isPartial = true
+  for (const path of [RECORDS, '/v1/topics/t/partitions/0/records']) {
+    const page = (await call('GET', path)).json() as Page & { highWatermark?: number }
+    assert.deepEqual([page.records.length, page.upToDate, page.highWatermark], [1, false, undefined])
+  }
+})
+
 test('a shutdown or a disconnect ends a long poll', async (t) => {
   const { url, call, gateway, ports, logged } = await openWithTopic(t, { partitions: 2 })
   const gone = new AbortController()

@@ -143,3 +143,30 @@ test('a batch has at most 1,000 records', () => {
   assert.equal(parse(of(BATCH_RECORDS_MAX)).length, BATCH_RECORDS_MAX)
   assert.equal(refusal(of(BATCH_RECORDS_MAX + 1)).code, 'batch-too-large')
 })
+
+test('a record keeps its content type, and a JSON type makes its value JSON', () => {
+  const records = [
+    { base64: 'AP8=', contentType: 'image/png' },
+    { text: '{"id":12345678901234567890}', contentType: 'application/ld+json' },
+  ]
+  assert.deepEqual(
+    parse(JSON.stringify({ records })).map(({ draft }) => [
+      draft.contentType,
+      draft.form,
+      draft.value.length,
+    ]),
+    [
+      ['image/png', 'bytes', 2],
+      ['application/ld+json', 'json', 27],
+    ],
+  )
+  for (const [contentType, pointer] of [
+    ['application/json', '/records/0'],
+    ['a/b\r\nSet-Cookie: c', '/records/0/contentType'],
+    ['é'.repeat(513), '/records/0/contentType'],
+  ])
+    assert.deepEqual(refusal(JSON.stringify({ records: [{ text: '{', contentType }] })), {
+      code: 'invalid-field',
+      pointer,
+    })
+})

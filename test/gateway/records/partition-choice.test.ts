@@ -36,6 +36,19 @@ test('concurrent requests share a partition, and sequential ones rotate', () => 
   assert.equal(new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)]).size, 3)
 })
 
+test('topics that are written in turn each use all their partitions', () => {
+  const topics = ['a', 'b'].map((name) => fakePorts().topics.add(name, 4))
+  for (const isIdle of [true, false]) {
+    // Busy: each request opens a window of its own.
+    const sticky = new StickyPartitioner(
+      () => isIdle,
+      (run) => (isIdle ? undefined : run()),
+    )
+    const rounds = [1, 2, 3, 4].map(() => topics.map((topic) => sticky.next(topic)))
+    for (const index of [0, 1]) assert.equal(new Set(rounds.map((round) => round[index])).size, 4)
+  }
+})
+
 test('a named partition has to exist', () => {
   const topic = fakePorts().topics.add('t', 2)
   assert.equal(namedPartition(topic, 1), 1)

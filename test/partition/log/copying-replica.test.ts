@@ -63,7 +63,10 @@ for (const [name, scene] of Object.entries({ 'a learner': learner, 'a restarted 
     const read = await cluster.finish(log.read({ ...PAGE, topic, fromOffset: 0 }))
     assert.deepEqual([read.isPartial, read.isLeaderless], [true, true])
     assert.equal((await cluster.finish(statistics.topics([topic])))[0]!.missingCount, 1)
-    assert.equal((await cluster.finish(statistics.rates([topic], { by: 'topic', minutes: 1 }))).missingCount, 1)
+    assert.equal(
+      (await cluster.finish(statistics.rates([topic], { by: 'topic', minutes: 1 }))).missingCount,
+      1,
+    )
     assert.deepEqual((await cluster.finish(statistics.histogram(topic, WHOLE))).missingPartitions, [0])
     const [state] = await cluster.finish(cluster.broker(copier).composition.ports.topics.describe(topic))
     assert.deepEqual([state?.highWatermark, state?.sizeBytes], [undefined, undefined])

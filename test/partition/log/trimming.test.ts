@@ -16,7 +16,11 @@ async function appendChunks(cluster: TestCluster, topic: Topic, count: number): 
 }
 
 async function configure(cluster: TestCluster, topic: Topic, config: Partial<TopicConfig>): Promise<void> {
-  await cluster.finish(cluster.broker(1).composition.ports.topics.alter(topic.name, { config, partitions: undefined }, undefined, BY_OPERATOR))
+  await cluster.finish(
+    cluster
+      .broker(1)
+      .composition.ports.topics.alter(topic.name, { config, partitions: undefined }, undefined, BY_OPERATOR),
+  )
 }
 
 async function restartAll(cluster: TestCluster): Promise<void> {

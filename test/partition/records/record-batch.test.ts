@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Idempotency, RecordDraft } from '../../../src/types/record.ts'
+import { CONTENT_TYPE_BYTES_MAX, type Idempotency, type RecordDraft } from '../../../src/types/record.ts'
 import { SynodError } from '../../../src/errors.ts'
 import {
   BATCH_BYTES_MAX,
@@ -18,7 +18,6 @@ import {
   setAppendedAt,
 } from '../../../src/partition/records/record-batch.ts'
 import {
-  CONTENT_TYPE_BYTES_MAX,
   HEADER_NAME_BYTES_MAX,
   HEADER_VALUE_BYTES_MAX,
   HEADERS_PER_RECORD_MAX,

@@ -28,7 +28,8 @@ export class LogEnds {
       judge.demand(
         end >= floor,
         'watermark',
-        () => `${topic.name}/${partition} is said to end at ${end}, but all running replicas had reached ${floor}`,
+        () =>
+          `${topic.name}/${partition} is said to end at ${end}, but all running replicas had reached ${floor}`,
       )
   }
 }

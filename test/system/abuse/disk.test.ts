@@ -63,7 +63,8 @@ test('Retention, a trim and a deletion each free space on a disk that refuses wr
     // 40 MiB per topic, which compress to no less than 30.
     const value = randomBytes((3 * MIB) / 8).toString('base64')
     for (const topic of Object.keys(remedies))
-      for (let count = 0; count < 80; count++) assert.equal((await produce(broker.url, topic, value)).status, 201)
+      for (let count = 0; count < 80; count++)
+        assert.equal((await produce(broker.url, topic, value)).status, 201)
     disk.fill(300 * MIB)
     await within(10_000, async () => assert.equal((await produce(broker.url, 'sized', 'x')).status, 507))
     for (const [topic, [path, request]] of Object.entries(remedies)) {

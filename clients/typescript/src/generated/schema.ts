@@ -1414,6 +1414,8 @@ export interface components {
             text?: string;
             /** @description Instead of `value`: any bytes, in base64. */
             base64?: string;
+            /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
+            contentType?: string;
             /**
              * @description Names keep their case.
              * @example {
@@ -2135,6 +2137,8 @@ export interface components {
             key?: string;
             /** @description Instead of `key`: any bytes, in base64. */
             keyBase64?: string;
+            /** @description Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`. */
+            contentType?: string;
             /**
              * @description Names keep their case.
              * @example {
@@ -2957,7 +2961,7 @@ export interface components {
             nextOffset: number;
             /**
              * Format: int64
-             * @description The first offset that is not yet readable. Omitted if the page has an ETag.
+             * @description The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.
              */
             highWatermark?: number;
             /**
@@ -6573,7 +6577,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `no-leader`, `replica-damaged` */
+            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
             503: {
                 headers: {
                     [name: string]: unknown;

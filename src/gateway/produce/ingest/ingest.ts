@@ -140,6 +140,10 @@ class Ingest {
 
   async run(): Promise<void> {
     const { inflow, context, appendOptions } = this.#parts
+    // If the topic is deleted or recreated, the log rejects the append.
+    const unwatch = context.ports.topics.watch(this.#topic.name, (topic) => {
+      if (topic.id === this.#topic.id) this.#topic = topic
+    })
     try {
       await this.#read()
     } catch (error) {
@@ -150,6 +154,7 @@ class Ingest {
       this.#checkEnd()
       await inflow.change()
     }
+    unwatch()
     inflow.end()
     const error = this.#stopError ?? this.#readError
     if (error !== undefined && !(error instanceof SynodError))
@@ -245,20 +250,12 @@ class Ingest {
       timers,
       appendOptions: laneAppendOptions(appendOptions),
       isKeyed: appendOptions.idempotency?.kind === 'key',
-      topic: () => this.#currentTopic(),
+      topic: () => this.#topic,
       isStopped: () => this.#stopError !== undefined,
       settled: (error) => this.#settled(error),
     })
     this.#lanes.set(partition, lane)
     return lane
-  }
-
-  /** A running ingest must notice when its topic is closed or gets more partitions. */
-  async #currentTopic(): Promise<Topic> {
-    const found = await this.#parts.context.ports.topics.find(this.#topic.name)
-    // If the topic was deleted or recreated, the log rejects the append.
-    if (found?.id === this.#topic.id) this.#topic = found
-    return this.#topic
   }
 
   #settled(error: unknown): void {

@@ -19,7 +19,7 @@ export interface LaneParts {
   /** The request has an Idempotency-Key, so duplicate lines are compared with the stored records. */
   readonly isKeyed: boolean
   /** The current topic. It may have been closed or have grown since the request began. */
-  readonly topic: () => Promise<Topic>
+  readonly topic: () => Topic
   readonly isStopped: () => boolean
   /** Called when a group has been stored or has failed. */
   readonly settled: (error: unknown) => void
@@ -76,7 +76,7 @@ export class Lane {
   async #store(group: readonly Entry[]): Promise<void> {
     let rest = group
     while (rest.length > 0) {
-      const topic = await this.#parts.topic()
+      const topic = this.#parts.topic()
       try {
         const receipt = await this.#append(topic, rest)
         if (receipt.baseOffset !== undefined) return this.#acknowledge(topic, rest, receipt)

@@ -91,7 +91,7 @@ export class AssignmentReader<Position extends ReadPosition> {
       turnRecords: () => (positions.size === 1 ? Infinity : this.#turnRecords),
       timers,
       retryForMs: UNREADABLE_MS_MAX,
-      findTopic: undefined,
+      topics: undefined,
     })
     this.#follower = follower
     try {

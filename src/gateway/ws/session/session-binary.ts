@@ -4,7 +4,7 @@ import { SynodError } from '../../../errors.ts'
 import type { RecordForm } from '../../../types/record.ts'
 import { cachedEncoding } from '../../follow/encoded-batch.ts'
 import type { PlacedDraft } from '../../records/append.ts'
-import { fieldError, parseRecordList, placedDrafts } from '../../records/batch-body.ts'
+import { fieldError, inFormOfType, parseRecordList, placedDrafts } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
 import { recordHeadJson } from '../../records/record-json.ts'
 import { recordsOf, type Chunk } from '../../follow/follow.ts'
@@ -91,7 +91,10 @@ function draftsWithValues(data: Buffer, { records }: ClientFrameOf<'produce'>): 
     const pointer = `/records/${index}`
     const value = slice(values, at, size, pointer)
     at += value.length
-    return { draft: { ...draft, form: formOf(form, value, pointer), value }, partition }
+    return {
+      draft: inFormOfType({ ...draft, form: formOf(form, value, pointer), value }, pointer),
+      partition,
+    }
   })
   if (at !== values.length) throw invalid('', `${values.length - at} bytes follow the last value.`)
   return drafts

@@ -123,7 +123,7 @@ export class SessionSubscription {
       bytesMax: CHUNK_BYTES_MAX,
       timers,
       retryForMs: UNREADABLE_MS_MAX,
-      findTopic: isWholeTopic ? (name) => ports.topics.find(name) : undefined,
+      topics: isWholeTopic ? ports.topics : undefined,
     })
     const flow = new Flow({
       follower,

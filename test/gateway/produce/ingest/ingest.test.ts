@@ -259,6 +259,17 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
   assert.deepEqual([problem.code, problem.line], ['topic-closed', 2])
 })
 
+test('the first line after a change of the topic follows its new settings and partition count', async (t) => {
+  const { url, ports } = await openWithTopic(t, QUICK)
+  await ports.topics.alter('t', { config: { recordBytesMax: 20 }, partitions: undefined }, undefined)
+  const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
+  ingest.send('{"text":"a"}\n')
+  await eventually(() => assert.equal(ingest.lines.length, 1))
+  await ports.topics.alter('t', { config: { recordBytesMax: 100 }, partitions: 7 }, undefined)
+  ingest.send(`{"key":"123456789","text":"${'b'.repeat(50)}"}\n`)
+  await eventually(() => assert.equal(ports.log.appends[1]?.partition, 0xcbf43926 % 7))
+})
+
 test('at shutdown, lines in flight are acknowledged and the rest fail with draining', async (t) => {
   const { gateway, url, ports } = await openWithTopic(t, QUICK)
   const { held, release } = gate()
