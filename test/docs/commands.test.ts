@@ -17,9 +17,9 @@ const FILES = [
 ]
 /** From `synod` to the end of the command: a quote, a pipe, the end of a sentence or of the line. */
 const MENTION = /(?<![\w/.@:$=-])synod (?!command\b)([a-z][^`'"|;&#()\n]*?)(?=[`'"|;&#()\n]|[.,:] | -- )/g
-/** Lines in which `synod` is a user, a package, a release or a shell variable. */
+/** Lines in which `synod` is a user, a package, a release or a label. */
 const OTHER_USE =
-  /\b(helm|kubectl|docker|systemctl|journalctl|chown|adduser|addgroup|getent|install|import|sudo -u|local)\b[^`]*$/
+  /\b(helm|kubectl|docker|systemctl|journalctl|chown|adduser|addgroup|getent|install|import|sudo -u|_describe)\b[^`]*$/
 
 async function wholeProgram(): Promise<Command> {
   const program = new Command('synod')

@@ -54,6 +54,7 @@ export class Clients {
         new Producer(`p${number}`, identity, this, random.fork(`producer ${number}`)).run(),
       )
     }
+    if (swarm.consumerCount > 0) this.#go('ends', new Consumer('ends', this, random.fork('ends')).askForEnds(PERMANENT_NAMES[0]!))
     for (let number = 0; number < swarm.consumerCount; number++)
       this.#go(`c${number}`, new Consumer(`c${number}`, this, random.fork(`consumer ${number}`)).run())
     for (let number = 0; number < swarm.administratorCount; number++)

@@ -31,12 +31,24 @@ export class Consumer {
     }
   }
 
+  /** Only asks where logs end. A reader does that too rarely to meet a replica in the moments when it is copying. */
+  async askForEnds(name: string): Promise<void> {
+    const { context } = this.#clients
+    let topic: Topic | undefined
+    while (!this.#clients.isOver) {
+      await sleep(context, this.#random.exponential(context.swarm.readEveryMs / 3))
+      // A lookup can wait for the controller just when a replica starts, so this client keeps its topic.
+      topic ??= await this.#clients.find(this.#clients.anyBroker(this.#random), name)
+      if (topic !== undefined) await this.#latest(topic, this.#random.integer(topic.partitions.length), false)
+    }
+  }
+
   async #follow(topic: Topic): Promise<void> {
     const { context, histories } = this.#clients
     const random = this.#random
     const partition = random.integer(topic.partitions.length)
     const reader = `${this.#name}-${++this.#followedCount}`
-    let position = random.chance(0.7) ? 0 : await this.#latest(topic, partition)
+    let position = random.chance(0.7) ? 0 : await this.#latest(topic, partition, random.chance(0.5))
     if (position === undefined) return
     histories.reads(topic, reader, { [partition]: position })
     let broker = this.#clients.anyBroker(random)
@@ -121,9 +133,8 @@ export class Consumer {
     }
   }
 
-  async #latest(topic: Topic, partition: number): Promise<number | undefined> {
+  async #latest(topic: Topic, partition: number, linearizable: boolean): Promise<number | undefined> {
     const { context, histories } = this.#clients
-    const linearizable = this.#random.chance(0.5)
     const reported = histories.knownEnd(topic, partition)
     const checkEnd = this.#clients.ends.asking(topic, partition)
     try {

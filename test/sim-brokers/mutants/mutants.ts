@@ -237,7 +237,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'copy-is-current',
     about: 'A replica that is still copying its partition serves its part as the whole log.',
-    swarm: { ...LEADER_CHURN, downMeanMs: 600, readEveryMs: 30 },
+    swarm: { ...LEADER_CHURN, downMeanMs: 600, readEveryMs: 10, delayMeanMs: 20, partitionsMax: 1 },
     install: () => {
       const { prototype } = Partition
       const original = Object.getOwnPropertyDescriptor(prototype, 'isCurrent')!

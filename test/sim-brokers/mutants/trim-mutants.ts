@@ -75,7 +75,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'replay-drops-rows',
     about: 'A checkpoint that is rebuilt from the log lacks the deduplication state.',
-    swarm: { ...LEADER_CHURN, ...TRIMS, retentionMs: null, downMeanMs: 1_500, trimEveryMs: 300 },
+    swarm: { ...TRIMS, retentionMs: null },
     install: () =>
       replaced(
         Replica.prototype,

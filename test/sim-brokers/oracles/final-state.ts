@@ -1,8 +1,11 @@
 import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
 import type { Checkpoint } from '../../../src/paxos/state.ts'
-import type { GroupId, Slot } from '../../../src/types/ids.ts'
+import { decodeRows } from '../../../src/storage/index/checkpoint-rows.ts'
+import type { Row } from '../../../src/storage/log-store.ts'
+import { slot as toSlot, type GroupId, type Slot } from '../../../src/types/ids.ts'
 import type { ReadResult } from '../../../src/types/log.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'
 import { rejectionOf } from '../broker/connection.ts'
@@ -67,6 +70,11 @@ async function findDifference(context: BrokersContext): Promise<string | undefin
         commit: paxos.commit,
         from: newest,
       })
+      if (machine instanceof RecordMachine) {
+        const rows = await replayedRows(broker.process as BrokerProcess, group, paxos)
+        if (rows !== facts.rows)
+          return `the log start of group ${group} at broker ${id} leads to the rows ${rows}, but it has ${facts.rows}`
+      }
       // A replica keeps its log longer if it lacks the trim's checkpoint, because it crashed or joined late.
       const start = startOf(paxos.logStart.slot < newest.slot ? newest : paxos.logStart)
       const all = { ...facts, start }
@@ -97,11 +105,36 @@ async function factsOf(
       .map((entry) => JSON.stringify(entry))
       .join(' '),
     marks: JSON.stringify(marks),
-    rows: rows
-      .map(({ key, value }) => `${hex(key)}=${value === undefined ? '' : hex(value)}`)
-      .sort()
-      .join(' '),
+    rows: rowsText(rows),
   }
+}
+
+/** The state that a new replica would reach from this replica's log start. */
+async function replayedRows(
+  { store }: BrokerProcess,
+  group: GroupId,
+  { logStart, commit }: Copied['paxos'],
+): Promise<string> {
+  const { slot, partCount, offset: nextOffset, lastAppendedAtMs } = logStart
+  const parts = await Promise.all(
+    Array.from({ length: partCount }, (_, part) => store.readPart(group, slot, part)),
+  )
+  const machine = new RecordMachine(DEFAULT_TOPIC_CONFIG)
+  machine.restore(decodeRows(parts.filter((part) => part !== undefined)), {
+    slot: toSlot(slot - 1),
+    nextOffset,
+    lastAppendedAtMs,
+  })
+  for (const entry of slot > commit ? [] : await store.readEntries(group, slot, commit, ALL))
+    machine.apply(entry)
+  return rowsText([...machine.allRows()])
+}
+
+function rowsText(rows: readonly Row[]): string {
+  return rows
+    .map(({ key, value }) => `${hex(key)}=${value === undefined ? '' : hex(value)}`)
+    .sort()
+    .join(' ')
 }
 
 function startOf({
