@@ -270,7 +270,7 @@ test('a manual trim frees its records, and their producers are still known after
   })
 })
 
-test('after a cut, checkpoints take over and no log is replayed any more', async (t) => {
+test('after a cut, checkpoints take over and the log is no longer replayed', async (t) => {
   const { cluster, topic, leader } = await withTopic(t, { tuning: TUNING })
   await appendChunks(cluster, topic, 64)
   await configure(cluster, topic, { retentionBytes: 3 * MEBIBYTE })
