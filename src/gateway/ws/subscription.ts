@@ -115,7 +115,7 @@ export async function prepareSubscription(
         bytesMax: CHUNK_BYTES_MAX,
         timers,
         retryForMs: UNREADABLE_MS_MAX,
-        findTopic: target.isWholeTopic ? (each) => topics.find(each) : undefined,
+        topics: target.isWholeTopic ? topics : undefined,
       }),
       connection,
       credit: undefined,
