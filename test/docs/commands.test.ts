@@ -23,9 +23,9 @@ const OTHER_USE =
 
 async function wholeProgram(): Promise<Command> {
   const program = new Command('synod')
-  const folder = join(import.meta.dirname, '../../src/cli/commands')
+  const folder = join(import.meta.dirname, '../../src/cli')
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    name.endsWith('.js'),
+    /(^commands\/.*|\/command)\.js$/.test(name),
   )
   for (const file of files) {
     const loaded = (await import(join(folder, file))) as {
