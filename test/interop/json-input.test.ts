@@ -87,7 +87,7 @@ describe('JSON as serializers, editors and shells deliver it', () => {
     ]
     for (const [path, body, hint] of mistakes)
       assert.match(String((await send('POST', `hints/${path}`, body, AS_CURL)).json['hint']), hint)
-    const cookies = await send('GET', 'hints', undefined, { Cookie: 'a=b; '.repeat(4_000) })
+    const cookies = await send('GET', 'hints', undefined, { Cookie: 'a=b; '.repeat(8_000) })
     assert.match(String(cookies.json['hint']), /cookies/)
   })
 })
