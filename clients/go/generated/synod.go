@@ -2581,7 +2581,7 @@ type Page struct {
 	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
 	Cursor string `json:"cursor"`
 
-	// HighWatermark The first offset that is not yet readable. Omitted if the page has an ETag.
+	// HighWatermark The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
 	// LogStart The first retained offset. Omitted if the page has an ETag.
@@ -2898,6 +2898,9 @@ type Record struct {
 type RecordInput struct {
 	// Base64 Instead of `value`: any bytes, in base64.
 	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.
+	ContentType *string `json:"contentType,omitempty"`
 
 	// Headers Names keep their case.
 	Headers *map[string]string `json:"headers,omitempty"`

@@ -24,6 +24,8 @@ class BinaryRecordInput:
     """A record whose value follows the header.
 
     Attributes:
+        content_type (str | Unset): Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and
+            become `value`.
         form (BinaryRecordInputForm | Unset): The kind of the value. Default: bytes.
         headers (BinaryRecordInputHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
         headers_base_64 (BinaryRecordInputHeadersBase64 | Unset): More headers, with values of any bytes in base64.
@@ -35,6 +37,7 @@ class BinaryRecordInput:
             Example: 2026-01-31 12:00:00+00:00.
     """
 
+    content_type: str | Unset = UNSET
     form: BinaryRecordInputForm | Unset = UNSET
     headers: BinaryRecordInputHeaders | Unset = UNSET
     headers_base_64: BinaryRecordInputHeadersBase64 | Unset = UNSET
@@ -45,6 +48,8 @@ class BinaryRecordInput:
     timestamp: datetime.datetime | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
+        content_type = self.content_type
+
         form: str | Unset = UNSET
         if not isinstance(self.form, Unset):
             form = self.form.value
@@ -72,6 +77,8 @@ class BinaryRecordInput:
         field_dict: dict[str, Any] = {}
 
         field_dict.update({})
+        if content_type is not UNSET:
+            field_dict["contentType"] = content_type
         if form is not UNSET:
             field_dict["form"] = form
         if headers is not UNSET:
@@ -99,6 +106,8 @@ class BinaryRecordInput:
         )
 
         d = dict(src_dict)
+        content_type = d.pop("contentType", UNSET)
+
         _form = d.pop("form", UNSET)
         form: BinaryRecordInputForm | Unset
         if isinstance(_form, Unset):
@@ -136,6 +145,7 @@ class BinaryRecordInput:
             timestamp = datetime.datetime.fromisoformat(_timestamp)
 
         binary_record_input = cls(
+            content_type=content_type,
             form=form,
             headers=headers,
             headers_base_64=headers_base_64,

@@ -23,7 +23,8 @@ class Page:
         next_offset (int): Where the next page begins.
         records (list[Record]):
         up_to_date (bool): There was nothing more to read.
-        high_watermark (int | Unset): The first offset that is not yet readable. Omitted if the page has an ETag.
+        high_watermark (int | Unset): The first offset that is not yet readable. Omitted if the page has an ETag, or if
+            the broker does not know it.
         log_start (int | Unset): The first retained offset. Omitted if the page has an ETag.
     """
 

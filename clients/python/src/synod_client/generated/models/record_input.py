@@ -23,6 +23,8 @@ class RecordInput:
 
         Attributes:
             base64 (str | Unset): Instead of `value`: any bytes, in base64.
+            content_type (str | Unset): Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and
+                become `value`.
             headers (RecordInputHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
             headers_base_64 (RecordInputHeadersBase64 | Unset): More headers, with values of any bytes in base64.
             key (str | Unset): Records with the same key stay in one partition, in order.
@@ -35,6 +37,7 @@ class RecordInput:
     """
 
     base64: str | Unset = UNSET
+    content_type: str | Unset = UNSET
     headers: RecordInputHeaders | Unset = UNSET
     headers_base_64: RecordInputHeadersBase64 | Unset = UNSET
     key: str | Unset = UNSET
@@ -46,6 +49,8 @@ class RecordInput:
 
     def to_dict(self) -> dict[str, Any]:
         base64 = self.base64
+
+        content_type = self.content_type
 
         headers: dict[str, Any] | Unset = UNSET
         if not isinstance(self.headers, Unset):
@@ -74,6 +79,8 @@ class RecordInput:
         field_dict.update({})
         if base64 is not UNSET:
             field_dict["base64"] = base64
+        if content_type is not UNSET:
+            field_dict["contentType"] = content_type
         if headers is not UNSET:
             field_dict["headers"] = headers
         if headers_base_64 is not UNSET:
@@ -100,6 +107,8 @@ class RecordInput:
 
         d = dict(src_dict)
         base64 = d.pop("base64", UNSET)
+
+        content_type = d.pop("contentType", UNSET)
 
         _headers = d.pop("headers", UNSET)
         headers: RecordInputHeaders | Unset
@@ -134,6 +143,7 @@ class RecordInput:
 
         record_input = cls(
             base64=base64,
+            content_type=content_type,
             headers=headers,
             headers_base_64=headers_base_64,
             key=key,

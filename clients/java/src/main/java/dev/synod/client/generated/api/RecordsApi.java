@@ -1622,7 +1622,7 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -1741,7 +1741,7 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -1778,7 +1778,7 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
@@ -1817,7 +1817,7 @@ public class RecordsApi {
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
         <tr><td> 504 </td><td> &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>

@@ -64,6 +64,11 @@ public class BinaryRecordInput {
   @javax.annotation.Nullable
   private String keyBase64;
 
+  public static final String SERIALIZED_NAME_CONTENT_TYPE = "contentType";
+  @SerializedName(SERIALIZED_NAME_CONTENT_TYPE)
+  @javax.annotation.Nullable
+  private String contentType;
+
   public static final String SERIALIZED_NAME_HEADERS = "headers";
   @SerializedName(SERIALIZED_NAME_HEADERS)
   @javax.annotation.Nullable
@@ -188,6 +193,25 @@ public class BinaryRecordInput {
 
   public void setKeyBase64(@javax.annotation.Nullable String keyBase64) {
     this.keyBase64 = keyBase64;
+  }
+
+
+  public BinaryRecordInput contentType(@javax.annotation.Nullable String contentType) {
+    this.contentType = contentType;
+    return this;
+  }
+
+  /**
+   * Readers get it back. With a JSON type, &#x60;text&#x60; and &#x60;base64&#x60; must hold JSON, and become &#x60;value&#x60;.
+   * @return contentType
+   */
+  @javax.annotation.Nullable
+  public String getContentType() {
+    return contentType;
+  }
+
+  public void setContentType(@javax.annotation.Nullable String contentType) {
+    this.contentType = contentType;
   }
 
 
@@ -381,6 +405,7 @@ public class BinaryRecordInput {
     BinaryRecordInput binaryRecordInput = (BinaryRecordInput) o;
     return Objects.equals(this.key, binaryRecordInput.key) &&
         Objects.equals(this.keyBase64, binaryRecordInput.keyBase64) &&
+        Objects.equals(this.contentType, binaryRecordInput.contentType) &&
         Objects.equals(this.headers, binaryRecordInput.headers) &&
         Objects.equals(this.headersBase64, binaryRecordInput.headersBase64) &&
         Objects.equals(this.partition, binaryRecordInput.partition) &&
@@ -392,7 +417,7 @@ public class BinaryRecordInput {
 
   @Override
   public int hashCode() {
-    return Objects.hash(key, keyBase64, headers, headersBase64, partition, timestamp, form, size, additionalProperties);
+    return Objects.hash(key, keyBase64, contentType, headers, headersBase64, partition, timestamp, form, size, additionalProperties);
   }
 
   @Override
@@ -401,6 +426,7 @@ public class BinaryRecordInput {
     sb.append("class BinaryRecordInput {\n");
     sb.append("    key: ").append(toIndentedString(key)).append("\n");
     sb.append("    keyBase64: ").append(toIndentedString(keyBase64)).append("\n");
+    sb.append("    contentType: ").append(toIndentedString(contentType)).append("\n");
     sb.append("    headers: ").append(toIndentedString(headers)).append("\n");
     sb.append("    headersBase64: ").append(toIndentedString(headersBase64)).append("\n");
     sb.append("    partition: ").append(toIndentedString(partition)).append("\n");
@@ -426,7 +452,7 @@ public class BinaryRecordInput {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("key", "keyBase64", "headers", "headersBase64", "partition", "timestamp", "form", "size"));
+    openapiFields = new HashSet<String>(Arrays.asList("key", "keyBase64", "contentType", "headers", "headersBase64", "partition", "timestamp", "form", "size"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(0);
@@ -450,6 +476,9 @@ public class BinaryRecordInput {
       }
       if ((jsonObj.get("keyBase64") != null && !jsonObj.get("keyBase64").isJsonNull()) && !jsonObj.get("keyBase64").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `keyBase64` to be a primitive type in the JSON string but got `%s`", jsonObj.get("keyBase64").toString()));
+      }
+      if ((jsonObj.get("contentType") != null && !jsonObj.get("contentType").isJsonNull()) && !jsonObj.get("contentType").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `contentType` to be a primitive type in the JSON string but got `%s`", jsonObj.get("contentType").toString()));
       }
       if ((jsonObj.get("form") != null && !jsonObj.get("form").isJsonNull()) && !jsonObj.get("form").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `form` to be a primitive type in the JSON string but got `%s`", jsonObj.get("form").toString()));

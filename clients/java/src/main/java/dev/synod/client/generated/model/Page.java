@@ -141,7 +141,7 @@ public class Page {
   }
 
   /**
-   * The first offset that is not yet readable. Omitted if the page has an ETag.
+   * The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.
    * minimum: 0
    * maximum: 9007199254740991
    * @return highWatermark

@@ -79,6 +79,11 @@ public class RecordInput {
   @javax.annotation.Nullable
   private String base64;
 
+  public static final String SERIALIZED_NAME_CONTENT_TYPE = "contentType";
+  @SerializedName(SERIALIZED_NAME_CONTENT_TYPE)
+  @javax.annotation.Nullable
+  private String contentType;
+
   public static final String SERIALIZED_NAME_HEADERS = "headers";
   @SerializedName(SERIALIZED_NAME_HEADERS)
   @javax.annotation.Nullable
@@ -197,6 +202,25 @@ public class RecordInput {
   }
 
 
+  public RecordInput contentType(@javax.annotation.Nullable String contentType) {
+    this.contentType = contentType;
+    return this;
+  }
+
+  /**
+   * Readers get it back. With a JSON type, &#x60;text&#x60; and &#x60;base64&#x60; must hold JSON, and become &#x60;value&#x60;.
+   * @return contentType
+   */
+  @javax.annotation.Nullable
+  public String getContentType() {
+    return contentType;
+  }
+
+  public void setContentType(@javax.annotation.Nullable String contentType) {
+    this.contentType = contentType;
+  }
+
+
   public RecordInput headers(@javax.annotation.Nullable Map<String, String> headers) {
     this.headers = headers;
     return this;
@@ -306,6 +330,7 @@ public class RecordInput {
         Objects.equals(this.value, recordInput.value) &&
         Objects.equals(this.text, recordInput.text) &&
         Objects.equals(this.base64, recordInput.base64) &&
+        Objects.equals(this.contentType, recordInput.contentType) &&
         Objects.equals(this.headers, recordInput.headers) &&
         Objects.equals(this.headersBase64, recordInput.headersBase64) &&
         Objects.equals(this.partition, recordInput.partition) &&
@@ -314,7 +339,7 @@ public class RecordInput {
 
   @Override
   public int hashCode() {
-    return Objects.hash(key, keyBase64, value, text, base64, headers, headersBase64, partition, timestamp);
+    return Objects.hash(key, keyBase64, value, text, base64, contentType, headers, headersBase64, partition, timestamp);
   }
 
   @Override
@@ -326,6 +351,7 @@ public class RecordInput {
     sb.append("    value: ").append(toIndentedString(value)).append("\n");
     sb.append("    text: ").append(toIndentedString(text)).append("\n");
     sb.append("    base64: ").append(toIndentedString(base64)).append("\n");
+    sb.append("    contentType: ").append(toIndentedString(contentType)).append("\n");
     sb.append("    headers: ").append(toIndentedString(headers)).append("\n");
     sb.append("    headersBase64: ").append(toIndentedString(headersBase64)).append("\n");
     sb.append("    partition: ").append(toIndentedString(partition)).append("\n");
@@ -348,7 +374,7 @@ public class RecordInput {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("key", "keyBase64", "value", "text", "base64", "headers", "headersBase64", "partition", "timestamp"));
+    openapiFields = new HashSet<String>(Arrays.asList("key", "keyBase64", "value", "text", "base64", "contentType", "headers", "headersBase64", "partition", "timestamp"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(0);
@@ -386,6 +412,9 @@ public class RecordInput {
       }
       if ((jsonObj.get("base64") != null && !jsonObj.get("base64").isJsonNull()) && !jsonObj.get("base64").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `base64` to be a primitive type in the JSON string but got `%s`", jsonObj.get("base64").toString()));
+      }
+      if ((jsonObj.get("contentType") != null && !jsonObj.get("contentType").isJsonNull()) && !jsonObj.get("contentType").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `contentType` to be a primitive type in the JSON string but got `%s`", jsonObj.get("contentType").toString()));
       }
   }
 
