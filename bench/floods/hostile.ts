@@ -29,7 +29,7 @@ await withCluster(
         startMs = await sleep(100).then(() => performance.now())
       ) {
         await request().catch((error: Error) =>
-          failures.push(`${error.message} ${String(error.cause ?? '')}`),
+          failures.push(`${error.message} ${error.cause instanceof Error ? error.cause.message : ''}`),
         )
         timesMs.push(Math.round(performance.now() - startMs))
       }

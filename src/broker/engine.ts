@@ -110,12 +110,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     calls: new CallTable(brokerId, transport, metadata),
     isAlive: (broker) => heartbeats.isVoting(broker, metadata.presentStore(broker)),
   })
-  heartbeats.events.on('change', (view) => {
-    const alive = [...view.peers].filter(([, peer]) => peer.alive).map(([broker]) => broker)
-    logger.debug({ alive }, 'The view of the other brokers changed.')
-    router.calls.routes.update(view)
-    router.linksChanged()
-  })
+  followLinks(router, heartbeats, logger)
 
   const consistencyChecks = new ConsistencyChecks({
     ...shared,
@@ -148,16 +143,15 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
   })
   const audit = new AuditLog({ auditLogger: logger, ...environment, broker: brokerId, wallMs })
   const readAhead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs())
-  const parts = {
-    readAhead,
-    metadata,
-    loop,
-    heartbeats,
-    voteEligibility,
-    consistencyChecks,
-    router,
-    host,
-    shardTopic,
-  }
-  return { ...shared, self, audit, replicaEvents, ...parts }
+  const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
+  return { ...shared, self, audit, replicaEvents, readAhead, ...parts }
+}
+
+function followLinks(router: Router, heartbeats: Heartbeats, logger: Environment['logger']): void {
+  heartbeats.events.on('change', (view) => {
+    const alive = [...view.peers].filter(([, peer]) => peer.alive).map(([broker]) => broker)
+    logger.debug({ alive }, 'The view of the other brokers changed.')
+    router.calls.routes.update(view)
+    router.linksChanged()
+  })
 }

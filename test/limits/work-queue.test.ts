@@ -11,7 +11,7 @@ test('callers take turns, and the largest one loses its place in a full queue', 
   const started: string[] = []
   const run = (caller: string) =>
     queue.run(strangerAt(caller), async () => void started.push(caller)).catch(() => `${caller} lost`)
-  const outcomes = await Promise.all([...'a'.repeat(14), ...'bbb', 'c'].map(run))
+  const outcomes = await Promise.all(`${'a'.repeat(14)}bbbc`.split('').map(run))
   assert.equal(started.join(''), `aabcabab${'a'.repeat(8)}`)
   assert.deepEqual(outcomes.filter(Boolean), ['a lost', 'a lost'])
   assert.equal(queue.places.used, 0)

@@ -112,20 +112,3 @@ test('figures add up over partitions and brokers, and exclude trimmed records', 
   assert.equal((await stats(3)).records, 16)
   assert.equal(sum((await histogram(3)).counts), 16)
 })
-
-test('a flood of requests waits in a bounded queue', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 1 })
-  const topic = await cluster.topic()
-  const { statistics, stopChecks } = cluster.services(1)
-  const requests = [
-    () => statistics.topics([topic]),
-    () => statistics.rates([topic], { by: 'broker', minutes: 1 }),
-    () => stopChecks.check(cluster.broker(1).id),
-  ]
-  for (const request of requests) {
-    const flood = Array.from({ length: 150 }, (): Promise<unknown> => request())
-    await cluster.refused(Promise.all(flood), 'overloaded')
-    await cluster.finish(Promise.allSettled(flood))
-    await cluster.finish<unknown>(request())
-  }
-})

@@ -73,6 +73,18 @@ test('the Paxos feed of a real cluster', async (t) => {
     )
   })
 
+  await t.test('one caller gets its share of the feeds, and gets them back when it leaves', async () => {
+    const open = (signal: AbortSignal) => fetch(`${url}${PATH}/events`, { signal })
+    const leave = new AbortController()
+    const feeds = await Promise.all(Array.from({ length: 80 }, () => open(leave.signal)))
+    assert.ok(feeds.filter(({ status }) => status === 200).length <= 75)
+    assert.ok(feeds.some(({ status }) => status === 503))
+    leave.abort()
+    await within(30_000, async () =>
+      assert.match(await (await fetch(`${url}/metrics`)).text(), /^synod_pool_used\{.*paxos-feeds.*\} 0$/m),
+    )
+  })
+
   await t.test('tells a session how a killed leader was replaced, and how it caught up', async () => {
     const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`)
     t.after(() => socket.terminate())

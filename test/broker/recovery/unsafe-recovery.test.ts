@@ -36,6 +36,8 @@ test('two of five are lost: only the partitions without a majority are recovered
   )
   assert.deepEqual([plan.metadata, rows[1]!.broker], [undefined, 2])
   await cluster.refused(cluster.append(2, hit, 'too early'), 'no-quorum')
+  const unnamed = cluster.services(1).recovery.run({ isDryRun: false, lost: undefined, by: 'test' })
+  assert.match((await cluster.refused(unnamed, 'would-lose-quorum')).message, /would start empty/)
 
   await cluster.finish(recover(cluster, 1, [4, 5]))
   assert.deepEqual(await valuesAfter(cluster, 1, hit), ['before', 'after'])

@@ -44,7 +44,7 @@ test('in a crowd, callers take turns, and large work is followed by iterations w
   const turns = new FairScheduler(10)
   const entered: string[] = []
   const enter = async (caller: string) => turns.enter(50, caller)?.then(() => entered.push(caller))
-  const all = Promise.all([...'a'.repeat(20), 'b'].map(enter))
+  const all = Promise.all(`${'a'.repeat(20)}b`.split('').map(enter))
   for (let count = 0; count < 12; count++) await nextTurn()
   assert.deepEqual(entered, ['a', 'b'])
   await all
