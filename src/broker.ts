@@ -220,6 +220,7 @@ class Broker implements RunningBroker {
       engine.readAhead.loads.places,
       this.#management.connections,
       ...(this.#composition.control?.services.access.pools ?? []),
+      ...(this.#composition.control?.services.groups.pools() ?? []),
     ]
   }
 

@@ -77,9 +77,7 @@ export class NoResponseError extends CommandError {
 
   constructor(url: string, cause: unknown) {
     super(EXIT.unavailable, `No broker responds at ${url}: ${reasonOf(cause)}.`, {
-      hint: isLoopbackUrl(url)
-        ? 'Start a cluster with `synod dev`, or choose another broker with --url or SYNOD_URL.'
-        : 'Check that the broker runs and that its port is open, or choose another broker with --url.',
+      hint: silenceHint(url, cause),
       cause,
     })
     this.mayHaveArrived = !['ECONNREFUSED', 'ENOTFOUND'].includes(
@@ -157,6 +155,14 @@ async function problemOf(response: Response): Promise<Problem> {
     // The response is truncated or comes from another server, so only the status is known.
     return { title: `The response has status ${response.status} and is not from Synod.` }
   }
+}
+
+function silenceHint(url: string, cause: unknown): string {
+  if (!isLoopbackUrl(url))
+    return 'Check that the broker runs and that its port is open, or choose another broker with --url.'
+  return reasonOf(cause) === 'timed out'
+    ? 'A process listens there, but it is paused or overloaded. Check it, or choose another broker with --url.'
+    : 'Start a cluster with `synod dev`, or choose another broker with --url or SYNOD_URL.'
 }
 
 function reasonOf(error: unknown): string {

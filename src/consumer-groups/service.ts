@@ -1,6 +1,7 @@
 import type { ControllerCalls } from '../controller/controller-calls.ts'
 import type { Metadata } from '../controller/metadata/metadata.ts'
 import type { TopicDirectory } from '../controller/topics.ts'
+import type { Pool } from '../limits/pool.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -33,6 +34,7 @@ interface Parts extends Pick<CoordinatorHost, 'clock' | 'wallMs' | 'newId' | 'lo
 
 export interface GroupService extends ConsumerGroups {
   readonly coordinators: Coordinators
+  pools(): readonly Pool[]
   /** A topic was deleted, or has new partitions. */
   topicsChanged(): void
   /** Moves all groups back to these ends, before an unsafe recovery lets new records reuse the offsets above them. */
@@ -73,6 +75,7 @@ export function groupService(parts: Parts): GroupService {
   })
   return {
     coordinators,
+    pools: () => shards.pools,
     create: (...call) => admin.create(...call),
     find: (ref) => admin.find(ref),
     describe: (ref) => admin.describe(ref),

@@ -5,6 +5,7 @@ import type { Placements } from '../partition/hosting/group-kind.ts'
 import { json, type Call, type CallContext, type CallEffect } from '../partition/routing/call.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Clock } from '../time/clock.ts'
+import type { Pool } from '../limits/pool.ts'
 import { WorkQueue } from '../limits/work-queue.ts'
 import type { GroupRef } from '../types/consumer-groups.ts'
 import type { Holder } from '../types/holder.ts'
@@ -77,6 +78,10 @@ export class ShardRouter {
     return this.limited(await this.shardOf(ref), call, request, ref)
   }
 
+  get pools(): Pool[] {
+    return [...this.#limits.values()].map(({ places }) => places)
+  }
+
   /** For calls whose number depends on clients. They must not wait for events. Callers take turns. */
   limited<Request, Reply>(
     shard: PartitionPlacement,
@@ -88,11 +93,9 @@ export class ShardRouter {
     let limit = this.#limits.get(shard.group)
     if (limit === undefined) {
       const runningMax = Math.ceil(CALLS_MAX / metadata.partition(shard.group)!.topic.partitions.length)
+      const name = `group-calls-${shard.partition}`
       const unit = 'places for calls that wait for a coordinator'
-      this.#limits.set(
-        shard.group,
-        (limit = new WorkQueue({ name: 'group-calls', unit, capacity: QUEUED_MAX, runningMax })),
-      )
+      this.#limits.set(shard.group, (limit = new WorkQueue({ name, unit, capacity: QUEUED_MAX, runningMax })))
     }
     const holder = ref?.holder ?? { group: `call:${call.name}`, caller: '', isAdmin: false }
     const error = () => overloaded('Too many calls are waiting for the coordinator of this group.')

@@ -181,6 +181,7 @@ async function loseAndRecover(machines: readonly Machine[], load: Load, round: n
   const [dryRun, recover, serve, rebalance] = manualSteps(lost)
 
   const { out: shown } = await succeeds(dryRun!(survivor))
+  assert.ok(shown.includes(`  synod ${recover!(survivor).join(' ')}`), shown)
   const rows = [...shown.matchAll(/^orders\/(\d+) .* records from offset (\d+) on$/gm)]
   const keptBelow = new Map(rows.map(([, partition, offset]) => [Number(partition), Number(offset)]))
   assert.deepEqual([...keptBelow.keys()], hit, shown)

@@ -256,7 +256,7 @@ function checkLost({ lostBrokers }: RecoveryPlan, named: readonly BrokerId[] | u
   if (found.length > 0)
     throw refusal(
       `Broker ${found.join(', ')} is not lost: it runs on its store, or is not a member.`,
-      'A dry run lists the lost brokers.',
+      'A dry run lists the lost brokers. An earlier recovery may already have removed this one.',
     )
 }
 

@@ -9,10 +9,14 @@ export interface AdminOptions extends ClientOptions {
 
 /** The options of a command that can use the cluster secret instead of a key. */
 export function withAdminOptions(command: Command): Command {
+  return withAdminFlags(command).hook('preAction', () => applyAdminOptions(command))
+}
+
+/** For the help and the completion of a subcommand, whose parent parses and applies these options. */
+export function withAdminFlags(command: Command): Command {
   return withClientOptions(command)
     .option('--config <file>', 'use the address and the cluster secret in a broker’s settings')
     .addOption(new Option('--data <folder>', 'the same for the folder of `synod dev`').conflicts('config'))
-    .hook('preAction', () => applyAdminOptions(command))
 }
 
 /** Chooses the credentials, and sets the option `url` unless the user has. */

@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
 import type { RecoveryJson } from '../../types/operation.ts'
-import { withAdminOptions } from '../access/admin-options.ts'
+import { withAdminFlags, withAdminOptions } from '../access/admin-options.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson, type CallOptions } from '../http.ts'
 import { table, type Output } from '../output.ts'
 import { recoveryText } from '../recovery-text.ts'
-import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { wholeNumber, type ClientOptions } from './client-options.ts'
 import { waitFor, type OperationJson } from './operation.ts'
 
 export interface BrokerJson {
@@ -51,7 +51,7 @@ export function addCommand(program: Command, output: Output): void {
     output.line(json === true ? JSON.stringify(cluster) : text(cluster))
   }
   command.action(() => show(clusterText))
-  withClientOptions(command.command('upgrade'))
+  withAdminFlags(command.command('upgrade'))
     .description('show the progress of an upgrade')
     .option('--finish', 'raise the feature level now; brokers cannot be downgraded afterwards')
     .action(async ({ finish }: { finish?: boolean }) => {
@@ -59,16 +59,30 @@ export function addCommand(program: Command, output: Output): void {
         await call(command.opts<ClientOptions>().url, 'v1/cluster/upgrade', { method: 'POST' })
       await show(upgradeText)
     })
-  withClientOptions(command.command('rebalance'))
+  withAdminFlags(command.command('rebalance'))
     .description('spread replicas and leaders evenly, for example over a new broker')
     .option('--dry-run', 'only show what would move')
     .option('--wait', 'wait until all replicas have moved')
     .action((own: { dryRun?: boolean; wait?: boolean }) =>
       rebalance({ ...own, ...command.opts<ClientOptions>() }, output),
     )
-  withRecoveryOptions(withClientOptions(command.command('recover')))
+  withRecoveryOptions(withAdminFlags(command.command('recover')))
     .description('recover the partitions whose majority is permanently lost; by default, only show them')
-    .action((own: RecoveryOptions) => recover({ ...own, ...command.opts<ClientOptions>() }, output))
+    .action((own: RecoveryOptions) =>
+      recover({ ...own, ...command.opts<ClientOptions>() }, sameBroker(command), output),
+    )
+}
+
+/** The user's options that chose the broker. A suggested command without them could reach another cluster. */
+function sameBroker(command: Command): string {
+  return ['config', 'data', 'url']
+    .filter((name) => command.getOptionValueSource(name) === 'cli')
+    .map((name) => ` --${name} ${shellWord(String(command.getOptionValue(name)))}`)
+    .join('')
+}
+
+function shellWord(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
 export function withRecoveryOptions(command: Command): Command {
@@ -81,6 +95,7 @@ export function withRecoveryOptions(command: Command): Command {
 
 async function recover(
   { url, json, lost, yesLoseData }: RecoveryOptions & ClientOptions,
+  brokerOptions: string,
   output: Output,
 ): Promise<void> {
   if (yesLoseData === true && lost === undefined)
@@ -92,7 +107,8 @@ async function recover(
     json: { dryRun: yesLoseData !== true, lost: lost?.map(String) },
     timeoutMs: RECOVERY_TIMEOUT_MS,
   })
-  output.line(json === true ? JSON.stringify(recovery) : recoveryText(recovery, 'synod cluster recover'))
+  const confirm = `synod cluster recover${brokerOptions}`
+  output.line(json === true ? JSON.stringify(recovery) : recoveryText(recovery, confirm))
 }
 
 async function rebalance(

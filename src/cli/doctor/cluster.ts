@@ -42,7 +42,7 @@ function* checkController({ id, brokers }: ClusterView): Generator<Finding> {
     return yield problem(
       'cluster',
       `Cluster ${id} has no controller: no majority of its brokers is connected.`,
-      'Start the missing brokers, or repair the network between them.',
+      'Start the missing brokers, or repair the network between them. If their disks are lost, see `synod cluster recover`.',
     )
   if (rivals.length === 0)
     yield ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`)

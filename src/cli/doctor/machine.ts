@@ -191,6 +191,6 @@ export async function checkPort(
   return problem(
     'ports',
     `${name} ${place} is taken or needs privileges.`,
-    'Stop the process that listens there, or use another port.',
+    'Stop the process that listens there, or use another port. If it is this broker, it does not respond and may be paused.',
   )
 }

@@ -36,7 +36,7 @@ const CHECKS: readonly Check[] = [
     applies: (each) => !hasLeader(each),
     text: 'have no leader',
     condition: 'partitions-without-leader',
-    todo: 'Start the brokers that hold their replicas. `synod topic show` lists them.',
+    todo: 'Start the brokers that hold their replicas. `synod topic show` lists them. If their disks are lost, see `synod cluster recover`.',
   },
   {
     level: warning,
@@ -75,7 +75,7 @@ const CHECKS: readonly Check[] = [
     todo: 'Start any missing brokers and wait for the replicas to catch up.',
   },
   {
-    // A forced removal or a recovery leaves these behind: replicas are not added automatically when brokers return.
+    // A topic that was created in a smaller cluster keeps its replication factor.
     level: warning,
     applies: ({ replicas }, brokerCount) => brokerCount >= BROKERS_WANTED && replicas.length < BROKERS_WANTED,
     text: 'have fewer than three replicas and tolerate no failure',

@@ -197,7 +197,7 @@ function cancel(command: CommandOf<'cancelOperation'>, tables: Tables): Metadata
   if (isReplacement(operation) && isWanted(operation, members)) {
     const { broker } = operation.subject
     const detail = `Operation ${operation.id} replaces the lost store of broker ${broker} and cannot be cancelled.`
-    const hint = `Remove the broker instead: DELETE /v1/brokers/${broker}?force=true`
+    const hint = `Remove the broker instead: synod broker remove ${broker} --force`
     return refused({ code: 'reassignment-in-progress', detail, hint })
   }
   const events: MetadataEvent[] = []

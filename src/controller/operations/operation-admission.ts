@@ -44,7 +44,7 @@ function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean)
     throw new SynodError(
       'would-lose-quorum',
       `Broker ${broker} is dead. Removing it would give up its copies.`,
-      { hint: `Start it again. If it is permanently lost: DELETE /v1/brokers/${broker}?force=true` },
+      { hint: `Start it again. If it is permanently lost: synod broker remove ${broker} --force` },
     )
   }
 }

@@ -80,7 +80,7 @@ export function missingBroker({ eligible, isAlive }: LiveView): SynodError | und
     'not-enough-brokers',
     `A rebalance needs all brokers, but broker ${dead} is not alive.`,
     {
-      hint: `Start it. If it is permanently lost: DELETE /v1/brokers/${dead}?force=true`,
+      hint: `Start it. If it is permanently lost: synod broker remove ${dead} --force`,
     },
   )
 }

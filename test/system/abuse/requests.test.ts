@@ -91,8 +91,8 @@ const REFUSALS: readonly Refusal[] = [
   ],
 ]
 
-/** Malformed requests with the expected status, or undefined if the connection closes without a response. */
-const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, status: number | undefined])[] = [
+/** Malformed requests with the expected status. */
+const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, status: number])[] = [
   ['bytes of TLS', Buffer.of(22, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3), 400],
   ['the preface of HTTP/2', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 400],
   ['a future version', `GET /v1/topics HTTP/3.0\r\n${HEAD}\r\n`, 400],
@@ -106,7 +106,7 @@ const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, stat
   ['a length below zero', `${POST}Content-Length: -1\r\n\r\n`, 400],
   ['a chunk of no size', `${POST}Transfer-Encoding: chunked\r\n\r\nZZ\r\n`, 400],
   ['a WebSocket where there is none', handshake('/readyz'), 404],
-  ['a tunnel', `CONNECT x:80 HTTP/1.1\r\n${HEAD}\r\n`, undefined],
+  ['a tunnel', `CONNECT x:80 HTTP/1.1\r\n${HEAD}\r\n`, 404],
 ]
 
 test('A cluster survives invalid requests and stores only acknowledged records', async (t) => {
@@ -172,11 +172,10 @@ async function assertBroken(
   url: string,
   what: string,
   bytes: string | Uint8Array,
-  status: number | undefined,
+  status: number,
 ): Promise<void> {
   // The connection may stay open, so stop at the last byte of the response.
   const answer = await exchange(url, bytes, (received) => received.endsWith('}'))
-  if (status === undefined) return assert.equal(answer, '', what)
   assert.match(answer, new RegExp(`^HTTP/1\\.1 ${status} `), what)
   assert.match(answer, /\r\nContent-Type: application\/problem\+json\r\n/i, what)
   assert.match(answer, /\r\nRequest-Id: \S+\r\n/i, what)
