@@ -322,7 +322,7 @@ class Broker implements RunningBroker {
       responseBytesMax: memory.responseBytesMax,
       sessionUnfinishedBytesMax: memory.sessionBytesMax,
       backlogBytesMax: memory.backlogBytesMax,
-      pipelinedRequestsMax: memory.pipelinedRequestsMax,
+      waitingRequestBytesMax: memory.waitingRequestBytesMax,
       followedPartitionsMax: memory.followedPartitionsMax,
       tls,
       connectionsMax: Math.min(

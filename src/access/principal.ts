@@ -1,4 +1,4 @@
-import { networkOf, strangerAt, type Holder } from '../types/holder.ts'
+import { ANONYMOUS_GROUP, networkOf, strangerAt, type Holder } from '../types/holder.ts'
 import type { Grant } from './grants.ts'
 import type { CertificateIdentity, JwtIdentity } from './statement.ts'
 
@@ -74,12 +74,19 @@ export function isStranger({ id, grants }: Principal): boolean {
 }
 
 /** To whom pools charge the work of a principal. `address` separates callers that have no subject. */
-export function holderOf({ id, identity, issuer, grants }: Principal, address: string): Holder {
+export function holderOf(principal: Principal, address: string): Holder {
+  const { id, identity, issuer, grants } = principal
   if (id === ANONYMOUS) return strangerAt(address)
   const isAdmin = grants.includes('admin')
-  if (issuer !== undefined) return { group: `issuer:${issuer.name}`, caller: id, isAdmin }
+  if (issuer !== undefined) return { group: groupOf(principal), caller: id, isAdmin }
   const subject = identity.kind === 'token' ? identity.subject : undefined
   return { group: id, caller: subject ?? networkOf(address), isAdmin }
+}
+
+/** The `group` of `holderOf`. */
+export function groupOf({ id, issuer }: Principal): string {
+  if (id === ANONYMOUS) return ANONYMOUS_GROUP
+  return issuer === undefined ? id : `issuer:${issuer.name}`
 }
 
 /** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */

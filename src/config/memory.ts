@@ -8,8 +8,6 @@ const STORING_BYTES_MIN = 8 * MIB
 const BODY_BYTES_MIN = 2 * STORING_BYTES_MIN
 /** The largest batch and its encoding. */
 const BACKLOG_BYTES_MIN = 32 * MIB
-/** A request that Node has parsed, with its response. */
-const REQUEST_BYTES = 4 * 1024
 /** A read that waits at the end of a partition. */
 const READER_BYTES = 3 * 1024
 /** The largest batch. */
@@ -38,7 +36,7 @@ export interface MemoryShares {
   /** The buffers of idle connections. They set the connection limit. */
   readonly connectionBytesMax: number
   /** A count. Above the limit, the connection is closed. */
-  readonly pipelinedRequestsMax: number
+  readonly waitingRequestBytesMax: number
   /** A count of readers times their partitions. Above the limit: 'overloaded'. */
   readonly followedPartitionsMax: number
 }
@@ -59,7 +57,7 @@ export function memoryShares(bytes: number): MemoryShares {
     sessionBytesMax: bytes / 16,
     backlogBytesMax: Math.max(bytes / 8, BACKLOG_BYTES_MIN),
     connectionBytesMax: bytes / 4,
-    pipelinedRequestsMax: Math.floor(bytes / 16 / REQUEST_BYTES),
+    waitingRequestBytesMax: bytes / 16,
     followedPartitionsMax: Math.floor(bytes / 4 / READER_BYTES),
   }
 }

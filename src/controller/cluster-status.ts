@@ -48,9 +48,8 @@ export class ClusterStatus {
   /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
   controller(): BrokerId | undefined {
     const { router } = this.#sources
-    const { group, paxos } = this.#sources.group.replica
-    if (!router.reachesLeader(group)) return undefined
-    return router.isCutOff(group) ? router.leaderOf(group) : paxos.leader
+    const { group } = this.#sources.group.replica
+    return router.reachesLeader(group) ? router.leaderOf(group) : undefined
   }
 
   featureLevel(): number {

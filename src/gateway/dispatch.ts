@@ -174,14 +174,14 @@ export class Dispatcher {
     if (endpoint.body === undefined)
       return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
 
-    if (isProduce) parts.admission.check(meter.callerId, Number(request.headers['content-length'] ?? 0))
+    if (isProduce) parts.admission.check(meter.writer, Number(request.headers['content-length'] ?? 0))
     const { changeCount } = context.longRequests
     const body = await this.#bodies.read(request, response, { kind: endpoint.body, meter, awaitsContinue })
     let leave: (() => void) | undefined
     try {
       // A client could send the headers early, and the body after its key was revoked.
       if (context.longRequests.changeCount !== changeCount) admitAgain(context)
-      if (isProduce) leave = parts.admission.enter(meter.callerId, body.bytes.length)
+      if (isProduce) leave = parts.admission.enter(meter.writer, body.bytes.length)
       if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
       await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })
     } finally {

@@ -7,10 +7,9 @@ import { FairQueue } from '../limits/fair-queue.ts'
 import type { Meter } from '../limits/meter.ts'
 import { networkOf } from '../types/holder.ts'
 import type { Problem } from './problem.ts'
-import { admit, withCredentialsHint, type AccessRule } from './server/caller.ts'
+import { admit, withCredentialsHint, withResourceMetadata, type AccessRule } from './server/caller.ts'
 import type { RequestContext } from './server/context.ts'
 import { describeError, reportSafely } from './server/error-report.ts'
-import { withResourceMetadata } from './server/protected-resource.ts'
 import { auditError, auditSecretUse } from './server/request-audit.ts'
 import { ClientGone } from './server/request.ts'
 
@@ -76,7 +75,8 @@ export class Gate {
     await this.pace(isLimited(error) ? { ...arrival, principal: UNKNOWN_CALLER } : arrival)
     reportSafely(arrival, abort, () => {
       auditError(arrival, arrival.operationId, error)
-      if (error instanceof ClientGone) return
+      // After a reset, the socket may only report its end, and would stay half open.
+      if (error instanceof ClientGone) return abort()
       const problem = withCredentialsHint(describeError(arrival, limited ?? error, isIdempotent), request)
       arrival.options.traffic.responded(arrival.operationId, problem.status)
       send(withResourceMetadata(problem, arrival.ports, arrival.host))

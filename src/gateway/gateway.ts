@@ -13,6 +13,7 @@ import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { Gate } from './gate.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
+import { AccountedRequest } from './server/accounted-request.ts'
 import { BodyReader } from './server/body-reader.ts'
 import { ClientAddresses } from './server/client-address.ts'
 import type { GatewayContext } from './server/context.ts'
@@ -132,7 +133,7 @@ export class Gateway {
   #createServer(errorParts: ConnectionErrorParts): Server {
     const options = this.#options
     const server = createServer({
-      IncomingMessage: requestClass((request) => this.#takesUpgrade(request)),
+      IncomingMessage: requestClass((request) => this.#takesUpgrade(request), AccountedRequest),
       ServerResponse: AccountedResponse,
       headersTimeout: options.headersTimeoutMs,
       // Twice Node's default, so that the longest JWT fits.
@@ -173,7 +174,7 @@ export class Gateway {
   #take(request: IncomingMessage, response: AccountedResponse, awaitsContinue: boolean): void {
     const { socket } = request
     if (this.#connections.isBroken(socket)) return this.#connections.ignore(request)
-    const earlier = this.#connections.begin(request, response)
+    const earlier = this.#connections.begin(request as AccountedRequest, response)
     const dispatch = (): void => {
       const isRejected = this.#connections.isBroken(socket) && !request.complete
       if (!socket.destroyed && !isRejected)

@@ -1,4 +1,4 @@
-import { ANONYMOUS, holderOf, type Principal } from '../access/principal.ts'
+import { ANONYMOUS, groupOf, holderOf, type Principal } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
 import { networkOf, type Holder } from '../types/holder.ts'
 import { sleep } from '../time/clock.ts'
@@ -42,6 +42,11 @@ export class Meter {
   get callerId(): string {
     const { id, isOpen } = this.principal
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
+  }
+
+  /** Who shares the write queue. Unlike in a pool, all users of one key are one caller. */
+  get writer(): Pick<Holder, 'group' | 'caller'> {
+    return { group: groupOf(this.principal), caller: this.callerId }
   }
 
   /** To whom pools charge this request or connection. */

@@ -16,9 +16,12 @@ import type { Socket } from 'node:net'
  * Node also parses all requests of one socket read at once, up to 2,000, even if the first has ended the connection. It stops
  * only at an upgrade, so a request on a destroyed socket claims to be one. An `upgrade` listener must expect such sockets.
  */
-export function requestClass(takesUpgrade: (request: IncomingMessage) => boolean): typeof IncomingMessage {
+export function requestClass(
+  takesUpgrade: (request: IncomingMessage) => boolean,
+  Base = IncomingMessage,
+): typeof IncomingMessage {
   // These fields cannot be private: Node's constructor sets `upgrade` before they would exist.
-  return class extends IncomingMessage {
+  return class extends Base {
     declare isUpgradeOffered: boolean | null
     declare isUpgradeTaken: boolean | undefined
 

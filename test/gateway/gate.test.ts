@@ -6,6 +6,7 @@ import type { Caller } from '../../src/access/authenticator.ts'
 import { UNKNOWN_CALLER, type Principal } from '../../src/access/principal.ts'
 import { SynodError } from '../../src/errors.ts'
 import { Gate } from '../../src/gateway/gate.ts'
+import { eventually } from '../support/eventually.ts'
 import { failWith } from './fakes.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
 import { SessionClient, subscribe } from './ws/session-client.ts'
@@ -49,6 +50,21 @@ for (const [kind, status, request] of [
     const largestStep = Math.max(...counts.slice(1).map((count, index) => count - counts[index]!))
     assert.ok(largestStep <= FLOOD_SIZE / 3, `Responses after each iteration: ${counts.join(', ')}`)
   })
+
+test('a client that resets its connection right after its request leaves nothing behind', async (t) => {
+  const { port, gateway } = await openGateway(t)
+  const requests = [head('GET /livez').repeat(3), head('GET /v1/ws', UPGRADE)]
+  const clients = await Promise.all(Array.from({ length: 40 }, () => rawConnection(t, port)))
+  for (const [index, { socket }] of clients.entries())
+    socket.write(requests[index % 2]!, () => socket.resetAndDestroy())
+  await Promise.all(clients.map(({ closed }) => closed))
+  await eventually(() =>
+    assert.deepEqual(
+      gateway.pools.filter(({ used }) => used > 0).map(({ name }) => name),
+      [],
+    ),
+  )
+})
 
 test('addresses and probes take turns, and callers with credentials or grants do not wait', async () => {
   const gate = new Gate()

@@ -9,7 +9,7 @@ import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { timeText } from '../records/timestamp.ts'
-import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/protected-resource.ts'
+import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/caller.ts'
 import {
   issuerJson,
   issuerName,

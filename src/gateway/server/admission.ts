@@ -1,14 +1,19 @@
 import { SynodError } from '../../errors.ts'
+import type { Holder } from '../../types/holder.ts'
 
 const RETRY_AFTER_MS = 1_000
 /** After a caller has reached the limit, only this share of it is available to that caller for `STRICT_MS`. */
 const STRICT_SHARE = 1 / 4
 const STRICT_MS = 5_000
 /**
- * The bytes of other callers count with this weight. A single caller gets the whole limit. Callers that flood stop while
- * there is still room for one that has less queued, and all together stay below 1.5 times the limit.
+ * The bytes of other callers in the same group count with this weight. A single caller gets the whole limit. Callers that
+ * flood stop while there is still room for one that has less queued, and a group stays below 1.5 times the limit.
  */
-const OTHERS_WEIGHT = 2 / 3
+const SAME_GROUP_WEIGHT = 2 / 3
+/** Lower, so that a group with any number of callers, such as the anonymous ones, leaves a tenth of the limit to others. */
+const OTHER_GROUPS_WEIGHT = 3 / 5
+
+type Caller = Pick<Holder, 'group' | 'caller'>
 
 /**
  * Admission control for writes: limits the bytes that are waiting to be stored. Excess requests are rejected before
@@ -21,6 +26,7 @@ export class Admission {
   readonly #bytesMax: number
   readonly #nowMs: () => number
   readonly #bytesByCaller = new Map<string, number>()
+  readonly #bytesByGroup = new Map<string, number>()
   /** In the order of their ends. */
   readonly #strictUntilMs = new Map<string, number>()
   #bytes = 0
@@ -32,12 +38,15 @@ export class Admission {
   }
 
   /** A request larger than the limit is admitted if it is the only one. Errors: 'overloaded'. */
-  check(caller: string, byteCount: number): void {
+  check({ group, caller }: Caller, byteCount: number): void {
     const strictBytesMax = this.#bytesMax * STRICT_SHARE
     if (this.#bytes === 0 || this.#bytes + byteCount <= strictBytesMax) return
     const ownBytes = this.#bytesByCaller.get(caller) ?? 0
     const isStrict = this.#isStrict(caller)
-    const weighted = ownBytes + byteCount + (this.#bytes - ownBytes) * OTHERS_WEIGHT
+    const groupBytes = this.#bytesByGroup.get(group) ?? 0
+    const othersBytes =
+      (groupBytes - ownBytes) * SAME_GROUP_WEIGHT + (this.#bytes - groupBytes) * OTHER_GROUPS_WEIGHT
+    const weighted = ownBytes + byteCount + othersBytes
     if (weighted <= (isStrict ? strictBytesMax : this.#bytesMax)) return
     // Rejections do not extend the strict period, so producers that fit the full limit get it back.
     const isOneOfMany = ownBytes > 0 && byteCount <= strictBytesMax
@@ -48,7 +57,7 @@ export class Admission {
   }
 
   /** Returns a function to call when the write has finished. Errors: 'overloaded'. */
-  enter(caller: string, byteCount: number): () => void {
+  enter(caller: Caller, byteCount: number): () => void {
     this.check(caller, byteCount)
     this.#add(caller, byteCount)
     this.#count++
@@ -63,11 +72,10 @@ export class Admission {
     return this.#count <= 1
   }
 
-  #add(caller: string, byteCount: number): void {
+  #add({ group, caller }: Caller, byteCount: number): void {
     this.#bytes += byteCount
-    const ownBytes = (this.#bytesByCaller.get(caller) ?? 0) + byteCount
-    if (ownBytes === 0) this.#bytesByCaller.delete(caller)
-    else this.#bytesByCaller.set(caller, ownBytes)
+    addTo(this.#bytesByCaller, caller, byteCount)
+    addTo(this.#bytesByGroup, group, byteCount)
   }
 
   #isStrict(caller: string): boolean {
@@ -79,4 +87,10 @@ export class Admission {
     }
     return this.#strictUntilMs.has(caller)
   }
+}
+
+function addTo(sums: Map<string, number>, name: string, amount: number): void {
+  const sum = (sums.get(name) ?? 0) + amount
+  if (sum === 0) sums.delete(name)
+  else sums.set(name, sum)
 }

@@ -7,6 +7,7 @@ import type { Claim } from '../../limits/pool.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
+import type { AccountedRequest } from './accounted-request.ts'
 import { ConnectionAccount } from './connection-account.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
 import type { BodyReader } from './body-reader.ts'
@@ -37,8 +38,6 @@ export class AccountedResponse<
 
 interface Connection {
   readonly account: ConnectionAccount
-  /** One for each pending response but the first. */
-  pipelined: Claim | undefined
   /** Oldest first. */
   readonly pending: Set<ServerResponse>
   latest: ServerResponse | undefined
@@ -74,7 +73,7 @@ export class ConnectionTracker {
    * Registers a response. Returns the previous one if that is still pending. Destroys the socket if its pipeline is too long
    * for the connection or for the caller's share.
    */
-  begin(request: IncomingMessage, response: AccountedResponse): ServerResponse | undefined {
+  begin(request: AccountedRequest, response: AccountedResponse): ServerResponse | undefined {
     const { socket } = request
     const connection = this.#connections.get(socket) ?? this.#open(socket)
     const { pending, latest, account } = connection
@@ -83,18 +82,17 @@ export class ConnectionTracker {
     pending.add(response)
     response.once('close', () => {
       pending.delete(response)
-      connection.pipelined?.give(1)
+      request.release()
     })
+    request.chargeTo(account, pending.size > 1)
     if (pending.size === 1) return undefined
     if (pending.size > PENDING_RESPONSES_MAX) socket.destroy()
-    else account.grow((connection.pipelined ??= account.claim('pipelines')), 1)
     return latest !== undefined && pending.has(latest) ? latest : undefined
   }
 
   #open(socket: Socket): Connection {
     const connection: Connection = {
       account: new ConnectionAccount(socket, this.#pools, this.#placeOf(socket)),
-      pipelined: undefined,
       pending: new Set(),
       latest: undefined,
       drain: new DrainMonitor(socket),
@@ -108,7 +106,7 @@ export class ConnectionTracker {
     socket.once('close', () => {
       this.#connections.delete(socket)
       connection.account.close()
-      connection.pipelined?.release()
+      for (const { req } of connection.pending) (req as AccountedRequest).release()
       // Node 20 never closes a pipelined response that was still waiting for the socket, so it would keep its resources.
       for (const response of connection.pending)
         if (response.socket === null && !response.destroyed) response.destroy().emit('close')

@@ -9,7 +9,7 @@ export function createPools(options: typeof DEFAULT_GATEWAY_OPTIONS) {
   const pool = (name: string, capacity: number, unit: string, loser: PoolOptions['loser']): Pool =>
     new Pool({ name, capacity, unit, loser })
   return {
-    pipelines: pool('pipelines', options.pipelinedRequestsMax, 'places for pipelined requests', 'newest'),
+    pipelines: pool('pipelines', options.waitingRequestBytesMax, 'bytes for requests that wait', 'newest'),
     bodies: pool('bodies', options.inFlightBytesMax, 'bytes for request bodies', 'newest'),
     ingests: pool('ingests', options.ingestBytesMax, 'bytes for ingest lines', 'newest'),
     frames: pool('frames', options.sessionUnfinishedBytesMax, 'bytes for incoming frames', 'newest'),

@@ -86,7 +86,7 @@ export class WebSocketConnection {
         this.#keepPace()
       },
     })
-    this.unfinished = new UnfinishedMessage({ webSocket, socket }, account)
+    this.unfinished = new UnfinishedMessage({ webSocket, socket }, account, this.#reader)
     this.onData(() => this.pace.beginRead())
     webSocket.on('message', (data: Buffer, isBinary: boolean) => this.#deliver(data, isBinary))
     webSocket.on('ping', (data: Buffer) => this.#answerPing(data))

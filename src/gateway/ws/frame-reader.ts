@@ -3,6 +3,7 @@ import type { WebSocket } from 'ws'
 import { invariant } from '../../types/invariant.ts'
 
 const CLOSE_OPCODE = 0x8
+const FIN = 0x80
 const MASK_BYTES = 4
 /** When a socket ends while frames wait, this many still count, such as a worker's last acks and its close frame. */
 const LAST_FRAMES_MAX = 64
@@ -27,6 +28,8 @@ export class FrameReader {
   readonly #header: number[] = []
   /** The rest of the current frame. Undefined until its header is complete. */
   #leftBytes: number | undefined
+  /** `ws` holds fragments of a message. */
+  #isFragmented = false
   #isOver = false
 
   /** Call it right after the upgrade, when the socket's latest `data` listener is that of `ws`. */
@@ -52,6 +55,11 @@ export class FrameReader {
     }
     socket.prependListener('end', end).prependListener('close', end)
     webSocket.on('error', () => this.#stop())
+  }
+
+  /** Neither this reader nor `ws` holds a part of a message. */
+  get isEmpty(): boolean {
+    return this.#unread === undefined && this.#header.length === 0 && !this.#isFragmented
   }
 
   pump(): void {
@@ -81,13 +89,24 @@ export class FrameReader {
       end += count
     }
     this.#unread = end === bytes.length ? undefined : bytes.subarray(end)
-    this.#parse(end === bytes.length ? bytes : bytes.subarray(0, end))
+    const piece = end === bytes.length ? bytes : bytes.subarray(0, end)
+    const [opcode, isFinal] = [this.#header[0]! & 0x0f, (this.#header[0]! & FIN) !== 0]
+    this.#parse(this.#leftBytes === 0 && isFinal ? piece : detached(piece))
     if (this.#leftBytes !== 0) return
-    if ((this.#header[0]! & 0x0f) === CLOSE_OPCODE) return this.#stop()
+    if (opcode === CLOSE_OPCODE) return this.#stop()
+    if (opcode < CLOSE_OPCODE) this.#isFragmented = !isFinal
     this.#header.length = 0
     this.#leftBytes = undefined
     this.#options.onFrame()
   }
+}
+
+/** `ws` keeps the pieces of an unfinished message. A view of one byte would keep a whole socket read in memory. */
+function detached(piece: Buffer): Buffer {
+  if (piece.byteLength === piece.buffer.byteLength) return piece
+  const copy = Buffer.allocUnsafeSlow(piece.byteLength)
+  copy.set(piece)
+  return copy
 }
 
 /** The bytes of a frame after this header, or undefined if it is incomplete (RFC 6455, 5.2). `ws` rejects invalid ones. */

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { Claim } from '../../limits/pool.ts'
 import type { ConnectionAccount } from '../server/connection-account.ts'
+import type { FrameReader } from './frame-reader.ts'
 
 /** The memory of a buffered socket read besides its content. */
 const CHUNK_OVERHEAD_BYTES = 200
@@ -26,6 +27,7 @@ export class UnfinishedMessage {
   constructor(
     { webSocket, socket }: { readonly webSocket: WebSocket; readonly socket: Socket },
     account: ConnectionAccount,
+    reader: Pick<FrameReader, 'isEmpty'>,
   ) {
     const claim = (this.#claim = account.claim('frames'))
     // The listener of `ws` runs between these two, and emits the messages that are complete. They are never charged.
@@ -34,7 +36,7 @@ export class UnfinishedMessage {
       this.#chunkCount++
     })
     socket.on('data', () => {
-      if (this.#heldBytes === 0) this.#chunkCount = 0
+      if (reader.isEmpty) this.#heldBytes = this.#chunkCount = 0
       const bytes = this.#heldBytes + this.#chunkCount * CHUNK_OVERHEAD_BYTES
       const more = (bytes > FREE_BYTES ? bytes : 0) - claim.amount
       if (more > 0) account.grow(claim, more)

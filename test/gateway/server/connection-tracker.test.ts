@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
-import type { IncomingMessage } from 'node:http'
 import { test } from 'node:test'
+import type { AccountedRequest } from '../../../src/gateway/server/accounted-request.ts'
 import { ConnectionTracker, type AccountedResponse } from '../../../src/gateway/server/http-connection.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { createPools } from '../../../src/gateway/server/pools.ts'
@@ -21,7 +21,7 @@ test('a stalled response is closed, and a process pause restarts its timeout', (
     destroy: () => (isDestroyed = true),
   })
   const response = new EventEmitter() as AccountedResponse
-  watch.begin({ socket } as unknown as IncomingMessage, response)
+  watch.begin({ socket, chargeTo() {} } as unknown as AccountedRequest, response)
   const pass = (forMs: number): void => {
     for (const untilMs = nowMs + forMs; nowMs < untilMs;) {
       nowMs += SWEEP_MS

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { test, type TestContext } from 'node:test'
 import type { Socket } from 'node:net'
@@ -172,6 +173,18 @@ test('a complete message releases its budget, whether it was fragmented or not',
   }
   await eventually(() => assert.equal(client!.of('produced').length, 60))
   await client!.settled()
+  assert.equal(server.pools.frames.used, 0)
+})
+
+test('pings after a fragmented message are not taken for an unfinished one', async (t) => {
+  const { server } = await startWithTopic(t)
+  const { socket } = (await sessions(t, server, 1))[0]!
+  socket.send('{"type":"ping",', { fin: false })
+  socket.send('"id":"x"}')
+  for (let count = 0; count < 20; count++) {
+    socket.ping()
+    await once(socket, 'pong')
+  }
   assert.equal(server.pools.frames.used, 0)
 })
 

@@ -57,6 +57,18 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
     pool: 'pipelines',
     run: (socket) => socket.write(head('GET /openapi.yaml').repeat(990)),
   },
+  'sends an unread body in chunks of one byte': {
+    pool: 'pipelines',
+    run: (socket, key) =>
+      sendAll(
+        socket,
+        head(
+          'GET /v1/topics/wide/partitions/0/records?from=latest&wait=60s',
+          `${key}Transfer-Encoding: chunked\r\n`,
+        ),
+        '1\r\nx\r\n'.repeat(4_000),
+      ),
+  },
   'opens a session, and sends no credentials': {
     pool: 'waiting-sessions',
     run: (socket) => socket.write(handshake('/v1/ws')),

@@ -71,7 +71,7 @@ export class SessionProduces {
     if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
     try {
-      leave = admission.enter(context.meter.callerId, data.length)
+      leave = admission.enter(context.meter.writer, data.length)
       const appendOptions = { idempotency, expectedOffset: undefined, acks: 'majority' } as const
       const placed = codec.recordsOf(data, frame)
       const found = await this.#find(context, topic, placed)
