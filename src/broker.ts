@@ -25,6 +25,7 @@ import { countStages, type Stages } from './observability/stages.ts'
 import { SynodError } from './errors.ts'
 import { sleep, SYSTEM_CLOCK } from './time/clock.ts'
 import type { DamageReport } from './storage/log-store.ts'
+import { monitorController } from './broker/monitors/controller-monitor.ts'
 import { monitorPools } from './broker/monitors/pool-monitor.ts'
 import type { Ticker } from './time/ticker.ts'
 import { openBrokerStore } from './broker/open-store.ts'
@@ -110,7 +111,7 @@ class Broker implements RunningBroker {
   readonly #composition: Composition
   readonly #gateway: Gateway
   readonly #management: ManagementServer
-  readonly #poolMonitor: Ticker
+  readonly #monitors: readonly Ticker[]
   #publicPort = 0
   managementPort: number | undefined
   isRemoved = false
@@ -203,7 +204,10 @@ class Broker implements RunningBroker {
       metrics: () => metrics.render(),
       log: logger,
     })
-    this.#poolMonitor = monitorPools(() => this.#pools(transport), { metrics, logger, clock: SYSTEM_CLOCK })
+    this.#monitors = [
+      monitorPools(() => this.#pools(transport), { metrics, logger, clock: SYSTEM_CLOCK }),
+      monitorController(this.#composition),
+    ]
     describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
     describeHealthMetrics(metrics, this.#composition)
@@ -246,7 +250,7 @@ class Broker implements RunningBroker {
     if (management.port !== undefined)
       this.managementPort = await this.#management.listen(management.host, management.port)
     this.#secrets.start()
-    this.#poolMonitor.start()
+    for (const monitor of this.#monitors) monitor.start()
     warnOfPlaintext(this.#config, this.#secrets, this.#logger)
   }
 
@@ -274,7 +278,7 @@ class Broker implements RunningBroker {
   async #stop(): Promise<void> {
     this.#logger.info({}, 'The broker is shutting down.')
     this.#secrets.stop()
-    this.#poolMonitor.stop()
+    for (const monitor of this.#monitors) monitor.stop()
     await this.#composition.leave()
     await this.#gateway.close({ drainMs: 1_000, writesMs: 3_000 })
     await this.#composition.stop()

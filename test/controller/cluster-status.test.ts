@@ -106,14 +106,3 @@ test('the gateway lists the members without looking at any partition', async (t)
   assert.deepEqual(pluck(broker.composition.ports.cluster.brokers(), 'state'), ['alive'])
   assert.equal(progress.mock.callCount(), 0)
 })
-
-test('a broker that does not vote on the metadata names the controller too', async (t) => {
-  const cluster = await TestCluster.start(t)
-  await cluster.open(4)
-  await cluster.allReady()
-  await cluster.until(() => {
-    const controller = cluster.services(1).status.controller()
-    assert.notEqual(controller, undefined)
-    assert.equal(cluster.services(4).status.controller(), controller)
-  })
-})

@@ -88,3 +88,23 @@ test('a cluster grows from three brokers to five and shrinks to three under load
   })
   await assertStored(cluster, 'orders', PARTITIONS, producers)
 })
+
+test('an idle fourth broker, which does not vote, names the current controller', async (t) => {
+  const first = await startDev(t)
+  assert.equal(await first.stop(), 0)
+  const cluster = await startDev(t, { folder: first.folder, brokers: 4 })
+  const controllerAt = async (id: string) =>
+    (await call(cluster.broker(id).url, '/v1/cluster')).body['controller']
+  const agreed = (except?: unknown) =>
+    within(30_000, async () => {
+      const named = await Promise.all(['1', '2', '3', '4'].filter((id) => id !== except).map(controllerAt))
+      assert.ok(
+        typeof named[0] === 'string' && named[0] !== except && new Set(named).size === 1,
+        String(named),
+      )
+      return named[0]
+    })
+  const controller = await agreed()
+  cluster.kill(controller)
+  await agreed(controller)
+})
