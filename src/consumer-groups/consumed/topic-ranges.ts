@@ -32,14 +32,18 @@ export class TopicRanges {
     this.#clock = clock
   }
 
-  /** Omits the partitions of which no current replica is known to be reachable. */
+  /** For leases and trims, to which any committed part of a log is useful. Omits the partitions without a reachable replica. */
   known(): LogRange[] {
     return this.#placements.map((placement) => this.#rangeOf(placement)).filter((log) => log !== undefined)
   }
 
+  /** For the lag, which needs the real end. Undefined unless a current replica is known to be reachable. */
   of(partition: number): LogRange | undefined {
     const placement = this.#placements[partition]
-    return placement && this.#rangeOf(placement)
+    if (placement === undefined) return undefined
+    const reported = this.#reported[partition]
+    const isWhole = reported !== undefined && reported.isPartial !== true
+    return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
   }
 
   /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
@@ -76,7 +80,7 @@ export class TopicRanges {
   #rangeOf({ partition, group }: PartitionPlacement): LogRange | undefined {
     const local = this.#sources.local(group)
     const reported = this.#reported[partition]
-    if (local?.isCurrent !== true && (reported === undefined || reported.isPartial === true)) return undefined
+    if (local === undefined && reported === undefined) return undefined
     const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)
     return { partition, start, end: Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0) }
   }

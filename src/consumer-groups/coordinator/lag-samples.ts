@@ -86,7 +86,8 @@ export class LagSamples {
   /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
   #sample(group: Group): Sample | undefined {
     const { host, machine } = this.#leadership
-    const logs = host.ends.of(group.topicId).known()
+    const ranges = host.ends.of(group.topicId)
+    const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
     if (logs.length !== host.topics.byId(group.topicId)?.partitions.length) return undefined
     let [lag, appended] = [0, 0]
     for (const log of logs) {

@@ -54,8 +54,8 @@ test('a shard samples a limited number of groups, and prefers those that callers
   assert.ok(!after.includes(before[0]!) && !after.includes(ref.name))
 })
 
-test('a partition of which no replica has caught up has an unknown lag', async (t) => {
-  const { cluster, topic, produce, describe } = await groupScene(t)
+test('a partition of which no replica has caught up has an unknown lag, but its records are delivered', async (t) => {
+  const { cluster, topic, produce, fetch, describe } = await groupScene(t)
   await produce('abc')
   assert.equal((await describe()).lag, 3)
   for (const broker of cluster.brokers) {
@@ -63,4 +63,5 @@ test('a partition of which no replica has caught up has an unknown lag', async (
     t.mock.getter(paxos, 'backlogEnd', () => paxos.commit + 1)
   }
   assert.equal((await describe()).unknownPartitions, 1)
+  assert.equal((await fetch()).records.length, 3)
 })
