@@ -52,9 +52,13 @@ export class UnsafeRecovery {
     try {
       const responding = await this.#rollCall()
       const { plan, survivors } = await this.#plan(responding)
-      checkLost(plan, request.lost)
+      const isResumed = this.#lacksRemovals(plan, responding)
+      // The interrupted run may have removed some of the named brokers.
+      const isLeft = (id: BrokerId) => this.#isMember(id) || plan.lostBrokers.includes(id)
+      checkLost(plan, isResumed ? request.lost?.filter(isLeft) : request.lost)
       if (request.isDryRun) return this.#describe(plan, undefined)
-      checkRecoverable(plan)
+      if (plan.metadata?.copy === 'damaged') throw damagedCopy(['the metadata'])
+      if (!isResumed) checkNeeded(plan)
       if (request.lost === undefined) checkNothingEmptied(plan)
       return await this.#carryOut(plan, survivors, responding, request.by)
     } finally {
@@ -113,6 +117,23 @@ export class UnsafeRecovery {
       }
       return { plan, survivors }
     })
+  }
+
+  /**
+   * Whether an earlier recovery stopped before it removed the lost brokers. It must have given up every lost store, so that
+   * finishing it cannot give up a broker that has only stopped since.
+   */
+  #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly Replica[]): boolean {
+    const { metadata, heartbeats } = this.#parts.engine
+    const stays = (broker: BrokerId) =>
+      !includesBroker(responding, broker) &&
+      this.#isMember(broker) &&
+      metadata.operationOn(broker)?.subject.kind !== 'remove-broker'
+    return lostStores.every((store) => heartbeats.givenUp.has(store)) && lostBrokers.some(stays)
+  }
+
+  #isMember(broker: BrokerId): boolean {
+    return this.#parts.engine.metadata.brokers().some(({ id }) => id === broker)
   }
 
   async #carryOut(
@@ -270,8 +291,7 @@ function checkNothingEmptied({ partitions, lostBrokers }: RecoveryPlan): void {
   )
 }
 
-function checkRecoverable({ metadata, partitions, lostBrokers }: RecoveryPlan): void {
-  if (metadata?.copy === 'damaged') throw damagedCopy(['the metadata'])
+function checkNeeded({ metadata, partitions, lostBrokers }: RecoveryPlan): void {
   if (metadata !== undefined || partitions.length > 0) return
   throw refusal(
     'The metadata and all partitions have a majority: nothing is lost.',

@@ -148,3 +148,38 @@ test('an interrupted recovery is completed by the next one', async (t) => {
   assert.deepEqual(await valuesAfter(cluster, 1, hit), ['before', 'after'])
   await hasReplicas(cluster, 'hit', 3)
 })
+
+for (const unremoved of [4, 5]) {
+  test(`a recovery that is interrupted before it removes broker ${unremoved} is completed by the next one`, async (t) => {
+    const cluster = await TestCluster.start(t, { size: 5 })
+    const hit = await topicOn(cluster, 'hit', 2, 4, 5)
+    for (const id of [4, 5]) await cluster.kill(id)
+    const { calls } = cluster.services(1)
+    const change = calls.change.bind(calls)
+    calls.change = async (request) => {
+      const wish = request.kind === 'startOperation' ? request.wish : undefined
+      if (wish?.kind === 'remove-broker' && wish.broker === unremoved) throw new Error('interrupted')
+      return change(request)
+    }
+    await assert.rejects(cluster.finish(recover(cluster, 1, [4, 5])), /interrupted/)
+    await cluster.kill(1)
+    await cluster.open(1)
+    await cluster.allReady()
+    await hasReplicas(cluster, 'hit', 3)
+    const members = () =>
+      metadataOf(cluster)
+        .brokers()
+        .map(({ id }) => id)
+    assert.deepEqual(members(), unremoved === 4 ? ids(1, 2, 3, 4, 5) : ids(1, 2, 3, 5))
+
+    await cluster.finish(recover(cluster, 1, [4, 5]))
+    await cluster.until(() => assert.deepEqual(members(), ids(1, 2, 3)))
+    assert.deepEqual(await valuesAfter(cluster, 1, hit), ['before', 'after'])
+    // The finished recovery does not excuse another.
+    await cluster.kill(3)
+    assert.match(
+      (await cluster.refused(recover(cluster, 1, [3]), 'would-lose-quorum')).message,
+      /nothing is lost/,
+    )
+  })
+}
