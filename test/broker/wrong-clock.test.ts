@@ -127,17 +127,23 @@ test('records that expired while the broker was down are deleted once the clock 
   await cluster.until(() => assert.equal(leading(cluster, topic).logStart, 1))
 })
 
-test('after repeated restarts, retention catches up in two steps that are one retention period apart', async (t) => {
-  const retentionMs = 6_000
-  const { cluster, topic } = await withTopic(t, { size: 1 }, { retentionMs })
-  for (let round = 0; round < 6; round++) {
-    await cluster.finish(cluster.append(1, topic, 'a'))
+for (const offsetMs of [0, YEAR_MS]) {
+  const clock = offsetMs === 0 ? 'right' : 'a year ahead'
+
+  test(`after repeated restarts with the clock ${clock}, retention waits one period and then catches up`, async (t) => {
+    const retentionMs = 6_000
+    const { cluster, topic } = await withTopic(t, { size: 1 }, { retentionMs })
+    for (let round = 0; round < 6; round++) {
+      await cluster.finish(cluster.append(1, topic, 'a'))
+      await cluster.pass(retentionMs / 2)
+      await restartAll(cluster, round === 5 ? offsetMs : 0)
+    }
     await cluster.pass(retentionMs / 2)
-    await restartAll(cluster, 0)
-  }
-  // The first three records used up the checkpoints. The others get one only with the first trim.
-  for (const logStart of [0, 3, 6]) {
-    await cluster.pass(logStart === 0 ? retentionMs / 2 : retentionMs)
-    assert.equal(leading(cluster, topic).logStart, logStart)
-  }
-})
+    await cluster.finish(cluster.append(1, topic, 'new'))
+    // Whatever the clock shows, only a whole period since the start proves that the six records have expired.
+    await cluster.pass(retentionMs / 2 - 1_000)
+    assert.equal(leading(cluster, topic).logStart, 0)
+    await cluster.pass(retentionMs / 2 + 500)
+    assert.equal(leading(cluster, topic).logStart, 6, 'The new record has half a second left.')
+  })
+}
