@@ -171,12 +171,15 @@ export function mayRunAsCode(request: IncomingMessage, contentType = ''): boolea
 
 /**
  * A page can change its Accept-Language, but cannot remove it, nor set `Sec-` headers. The `fetch` of Node sends
- * Sec-Fetch-Mode without Sec-Fetch-Site, which no browser does.
+ * Sec-Fetch-Mode without Sec-Fetch-Site, which no browser does. Newer versions omit it on plain HTTP beyond loopback. They
+ * still write `host` in lower case, which a page cannot make its browser do.
  */
-function isBrowser({ headers }: IncomingMessage): boolean {
+function isBrowser({ headers, rawHeaders }: IncomingMessage): boolean {
   if (headers['sec-fetch-site'] !== undefined) return true
   if (headers['sec-fetch-mode'] !== undefined) return false
-  return headers['accept-language'] !== undefined || headers['user-agent']?.startsWith('Mozilla/') === true
+  if (headers['user-agent']?.startsWith('Mozilla/') === true) return true
+  const isNodeFetch = headers['accept-language'] === '*' && rawHeaders[0] === 'host'
+  return headers['accept-language'] !== undefined && !isNodeFetch
 }
 
 /** Responds to OPTIONS, including CORS preflights. The caller has checked the origin. */

@@ -119,3 +119,18 @@ test("'loopback' allows the three spellings of localhost and no other loopback a
   const hosts = ['localhost', '127.0.0.1', '[::1]', '127.0.0.2', '[::ffff:7f00:1]', 'app.localhost']
   assert.deepEqual(hosts.filter(isAllowed), ['localhost', '127.0.0.1', '[::1]'])
 })
+
+test('the fetch of Node 26 is a program, and a page that copies its headers is not', () => {
+  const isRebound = (hostHeader: string, agent: string) => {
+    const headers = { host: 'synod.default.svc', 'accept-language': '*', 'user-agent': agent }
+    const request = {
+      headers,
+      rawHeaders: [hostHeader, headers.host],
+      socket: { localAddress: '172.17.0.2' },
+    }
+    return mayBeRebound(request as unknown as IncomingMessage, () => none)
+  }
+  assert.equal(isRebound('host', 'node'), false)
+  assert.equal(isRebound('Host', 'node'), true)
+  assert.equal(isRebound('host', 'Mozilla/5.0'), true, 'A proxy may change the case of headers.')
+})
