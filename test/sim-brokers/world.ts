@@ -21,7 +21,7 @@ import { loseMajority } from './faults/lost-majority.ts'
 import type { BrokersMutant } from './mutants/mutant.ts'
 import { Bounds } from './oracles/bounds.ts'
 import { compareReplicas, readEverything } from './oracles/final-state.ts'
-import { votersOf, whyNotConverged, whyNotIdle, whyNotPlaced } from './oracles/settled.ts'
+import { votersOf, whyNotConverged, whyNotIdle, whyNotPlaced, whyNotReplicated } from './oracles/settled.ts'
 import { changesMembers, drawBrokersSwarm, losesMajority, type BrokersSwarm } from './swarm.ts'
 
 /** The time limit for bootstrapping, even on a lossy network. */
@@ -144,7 +144,10 @@ class World implements BrokersContext {
       await this.#runner.until(PROGRESS_MAX_MS, () => this.#whyBusy())
       await workload.finish()
     }
-    await this.#runner.until(PROGRESS_MAX_MS, () => this.#whyBusy() ?? whyNotConverged(this))
+    await this.#runner.until(
+      PROGRESS_MAX_MS,
+      () => this.#whyBusy() ?? whyNotReplicated(this) ?? whyNotConverged(this),
+    )
     this.#healedAfterMs = queue.nowMs - startMs
     if (losesMajority(swarm)) await this.#recover()
     await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')

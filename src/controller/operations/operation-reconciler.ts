@@ -28,7 +28,7 @@ export const CHANGES_MAX = 8
 /** If the target of such a move is down for this long, the move restarts with another broker. */
 const ABANDON_AFTER_MS = 10_000
 /** An operator who cancels the restoration of replicas gets this long without one. */
-const RESTORE_PAUSE_MS = 600_000
+export const RESTORE_PAUSE_MS = 600_000
 
 /**
  * Drives operations on the controller. All progress is stored in the metadata and the groups, and every step is

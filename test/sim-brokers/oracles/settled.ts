@@ -1,8 +1,15 @@
+import { RESTORE_PAUSE_MS } from '../../../src/controller/operations/operation-reconciler.ts'
 import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
 import type { Configuration } from '../../../src/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../src/types/ids.ts'
-import type { Topic } from '../../../src/types/topic.ts'
+import {
+  isInternalTopic,
+  REPLICATION_FACTOR_DEFAULT,
+  replicationFactorOf,
+  type Topic,
+} from '../../../src/types/topic.ts'
+import { WALL_START_MS } from '../../support/simulation/machine.ts'
 import type { BrokerProcess } from '../broker/broker.ts'
 import type { BrokersContext } from '../context.ts'
 import { changesMembers } from '../swarm.ts'
@@ -71,6 +78,36 @@ export function whyNotPlaced(context: BrokersContext): string | undefined {
       for (const { partition, group, replicas } of topic.partitions)
         if (replicas.includes(id) !== (engine.registry.partition(group) !== undefined))
           return `broker ${id} holds ${topic.name}/${partition} (g${group}), which is placed on ${replicas.join(', ')}, or does not`
+  }
+  return undefined
+}
+
+/**
+ * Returns undefined if no partition lacks a replica that a broker could take. An idle controller looks for such
+ * partitions only once a second, so a cluster can seem settled just before it starts to restore them.
+ */
+export function whyNotReplicated(context: BrokersContext): string | undefined {
+  for (const { id, process, isReady } of context.brokers.values()) {
+    if (process === undefined || !isReady) return `broker ${id} is not ready`
+    const { metadata } = process.composition.control!.group
+    const isPostponed = metadata
+      .operations()
+      .some(
+        ({ subject, state, endedAtMs = 0 }) =>
+          subject.kind === 'restore-replicas' &&
+          state === 'cancelled' &&
+          Math.abs(WALL_START_MS + context.queue.nowMs - endedAtMs) < RESTORE_PAUSE_MS,
+      )
+    if (isPostponed) continue
+    const active = metadata.brokers().filter(({ membership }) => membership === 'active')
+    for (const { name, partitions } of metadata.topics())
+      for (const placement of partitions) {
+        const { partition, replicas } = placement
+        const least = isInternalTopic(name) ? REPLICATION_FACTOR_DEFAULT : 1
+        const isShort = replicas.length < Math.max(least, replicationFactorOf(placement))
+        if (isShort && active.some((broker) => !replicas.includes(broker.id)))
+          return `broker ${id} knows that ${name}/${partition} is only on ${replicas.join(', ')}`
+      }
   }
   return undefined
 }
