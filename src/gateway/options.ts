@@ -57,7 +57,7 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   backlogBytesMax: 128 * MIB,
   /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
   followedPartitionsMax: 87_381,
-  /** All requests that have arrived behind another one on their connection, and all bodies that nobody reads yet. */
+  /** All requests that have arrived behind another one on their connection, and all bodies that no handler reads yet. */
   waitingRequestBytesMax: 64 * 1024 * 1024,
   /** Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,

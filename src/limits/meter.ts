@@ -44,7 +44,7 @@ export class Meter {
     return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
   }
 
-  /** Who shares the write queue. Unlike in a pool, all users of one key are one caller. */
+  /** The caller in the write queue. Unlike in a pool, all users of one key are one caller. */
   get writer(): Pick<Holder, 'group' | 'caller'> {
     return { group: groupOf(this.principal), caller: this.callerId }
   }

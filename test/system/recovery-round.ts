@@ -161,6 +161,8 @@ export function recoveryRound(folder: string, brokerCount: number, round = 0) {
     await create(`/v1/topics/${TOPIC}/groups/workers`, {})
     const load = new Load(machines)
     try {
+      // The group must be old enough for every replica to have it. A recovery may lose the latest changes.
+      await within(PATIENCE_MS, () => assertNoneIsNeeded(url, machines))
       await load.reachesAll()
       return await loseAndRecover(machines, load, round)
     } finally {
@@ -208,7 +210,7 @@ async function loseAndRecover(machines: readonly Machine[], load: Load, round: n
     assertAcknowledged(await readAll(lost[0]!.url, TOPIC, PARTITIONS), promised, `broker ${lost[0]!.id}`)
     // The list asks every shard of the consumer groups.
     const { body } = await call(survivor.url, '/v1/groups')
-    assert.equal((body['items'] as unknown[]).length, 1)
+    assert.equal((body['items'] as unknown[]).length, 1, `The group is gone.\n${shown}`)
   })
   return {
     shown,
@@ -232,6 +234,11 @@ async function assertWhole({ url }: Machine, brokerCount: number): Promise<void>
   const counts = brokers.map(({ replicaCount }) => Number(replicaCount))
   assert.equal(counts.length, brokerCount)
   assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, `The brokers hold ${counts.join(', ')} replicas.`)
+  await assertNoneIsNeeded(url, brokers)
+}
+
+/** All replicas, including those of the internal topics, are in sync. */
+async function assertNoneIsNeeded(url: string, brokers: readonly { readonly id?: unknown }[]): Promise<void> {
   for (const { id } of brokers)
     assert.equal((await call(url, `/v1/brokers/${String(id)}/stop-check`)).body['safe'], true)
 }

@@ -11,7 +11,7 @@ const CHUNK_OVERHEAD_BYTES = 512
 const FREE_BYTES = 16 * 1024
 
 /**
- * A request that charges what it holds while it waits to the pool `pipelines`. Node buffers each chunk of a body that nobody
+ * A request that charges what it holds while it waits to the pool `pipelines`. Node buffers each chunk of a body that no handler
  * reads yet, and counts only its content: 16 KiB in chunks of one byte take 6 MiB.
  */
 export class AccountedRequest extends IncomingMessage {
