@@ -1,3 +1,4 @@
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { memoryLimitBytes } from '../config/memory.ts'
 
 /** Options of Node that a broker runs with. Node and the C library read them only when the process starts. */
@@ -30,6 +31,31 @@ export function brokerProcess(
   const flags = heapMib < NODE_HEAP_MIB_MIN ? [...FLAGS, `--max-old-space-size=${heapMib}`] : FLAGS
   const missing = flags.filter((flag) => !given.includes(flag.split('=')[0]!))
   return { execArgv: [...missing, ...execArgv], env: { ...VARIABLES, ...env } }
+}
+
+/**
+ * V8 runs a full garbage collection when the heap has grown by a percentage. Record buffers are outside the small heap but count
+ * as growth. With the default, followers spent a third of their CPU time on these collections.
+ */
+const GROWTH_PERCENT = { most: 200, least: 10 }
+const GROWTH_CHECK_MS = 100
+
+/** How far a heap may grow before its next full collection, so that garbage does not take it beyond half of the budget. */
+export function growthPercent(usedBytes: number, budgetBytes: number): number {
+  const tens = Math.floor(10 * (budgetBytes / 2 / usedBytes - 1))
+  return Math.max(GROWTH_PERCENT.least, Math.min(GROWTH_PERCENT.most, 10 * tens))
+}
+
+/** Collects garbage late while the broker has room, and early when its pools are full. */
+export function paceGarbageCollection(budgetBytes: number): void {
+  let current: number | undefined
+  const adjust = (): void => {
+    const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
+    const percent = growthPercent(heapBytes + bufferBytes, budgetBytes)
+    if (percent !== current) setFlagsFromString(`--heap-growing-percent=${(current = percent)}`)
+  }
+  adjust()
+  setInterval(adjust, GROWTH_CHECK_MS).unref()
 }
 
 /** `execve` exists since Node 22.15. */

@@ -15,6 +15,8 @@ const TAIL_CACHE_BYTES_MIN = 4 * MIB
 
 /** The limit of each cache, queue and buffer, in bytes unless noted. */
 export interface MemoryShares {
+  /** The whole budget. */
+  readonly budgetBytes: number
   /** The newest batches of all partitions. */
   readonly tailCacheBytes: number
   /** Batches prefetched from disk for sequential readers. */
@@ -35,7 +37,7 @@ export interface MemoryShares {
   readonly backlogBytesMax: number
   /** The buffers of idle connections. They set the connection limit. */
   readonly connectionBytesMax: number
-  /** A count. Above the limit, the connection is closed. */
+  /** Pipelined requests and unread bodies. Above the limit, the connection is closed. */
   readonly waitingRequestBytesMax: number
   /** A count of readers times their partitions. Above the limit: 'overloaded'. */
   readonly followedPartitionsMax: number
@@ -47,6 +49,7 @@ export interface MemoryShares {
  */
 export function memoryShares(bytes: number): MemoryShares {
   return {
+    budgetBytes: bytes,
     tailCacheBytes: Math.max(bytes / 128, TAIL_CACHE_BYTES_MIN),
     readAheadBytes: bytes / 64,
     appendQueueBytesMax: bytes / 16,
@@ -57,8 +60,8 @@ export function memoryShares(bytes: number): MemoryShares {
     sessionBytesMax: bytes / 16,
     backlogBytesMax: Math.max(bytes / 8, BACKLOG_BYTES_MIN),
     connectionBytesMax: bytes / 4,
-    waitingRequestBytesMax: bytes / 16,
-    followedPartitionsMax: Math.floor(bytes / 4 / READER_BYTES),
+    waitingRequestBytesMax: bytes / 32,
+    followedPartitionsMax: Math.floor(bytes / 8 / READER_BYTES),
   }
 }
 

@@ -56,9 +56,9 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   /** All records and other bytes that wait for clients of streams, subscriptions and documents. */
   backlogBytesMax: 128 * MIB,
   /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
-  followedPartitionsMax: 87_381,
+  followedPartitionsMax: 43_690,
   /** All requests that have arrived behind another one on their connection, and all bodies that no handler reads yet. */
-  waitingRequestBytesMax: 64 * 1024 * 1024,
+  waitingRequestBytesMax: 32 * 1024 * 1024,
   /** Undefined for plain HTTP. */
   tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,

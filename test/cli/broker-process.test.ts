@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerProcess } from '../../src/cli/broker-process.ts'
+import { brokerProcess, growthPercent } from '../../src/cli/broker-process.ts'
 
 test('a second pass adds nothing, so a broker restarts itself only once', () => {
   const first = brokerProcess(['--cpu-prof'], { HOME: '/home/ada' }, Infinity)
@@ -22,4 +22,11 @@ test('in a small container, the heap gets half of the limit', () => {
   assert.ok(small.execArgv.includes('--max-old-space-size=100'))
   assert.deepEqual(brokerProcess(small.execArgv, small.env, 200 * 2 ** 20), small)
   assert.deepEqual(brokerProcess([], {}, 512 * 2 ** 20), brokerProcess([], {}, Infinity))
+})
+
+test('garbage is collected sooner as the heap nears half of the budget', () => {
+  assert.deepEqual(
+    [50, 250, 400, 900].map((used) => growthPercent(used, 1_000)),
+    [200, 100, 20, 10],
+  )
 })

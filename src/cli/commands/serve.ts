@@ -1,8 +1,8 @@
-import { setFlagsFromString } from 'node:v8'
 import { Option, type Command } from 'commander'
 import { loadConfig, type BrokerConfig, type ConfigInput } from '../../config.ts'
 import { configFields, type ConfigField } from '../../config/schema.ts'
 import { createLogger } from '../../observability/logger.ts'
+import { paceGarbageCollection } from '../broker-process.ts'
 import { EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
 import { STOP_SIGNALS } from '../signals.ts'
@@ -29,11 +29,6 @@ export type ReadyLine =
 
 /** Exit if the shutdown takes longer than this. The log survives an exit at any moment. */
 const STOP_TIMEOUT_MS = 8_000
-/**
- * V8 runs a full garbage collection when the heap has grown by this percentage. Record buffers are outside the small
- * heap but count as growth. With the default, followers spent a third of their CPU time on these collections.
- */
-const COLLECT_LATER = '--heap-growing-percent=200'
 
 export function addCommand(program: Command, output: Output): void {
   const command = program
@@ -97,7 +92,7 @@ async function run(
   { readyJson: isJson = false, devRestart }: ServeOptions,
   output: Output,
 ): Promise<void> {
-  setFlagsFromString(COLLECT_LATER)
+  paceGarbageCollection(config.memory.budgetBytes)
   // LevelDB has no setting for the mode of its files.
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
