@@ -33,8 +33,8 @@ export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
 }
 
 /**
- * A warning if a SYNOD_ variable that is no setting was probably meant as one. Applications have SYNOD_ variables of their own, so
- * an unknown one is not an error.
+ * Returns a warning if an unknown SYNOD_ variable looks like a misspelled setting. Applications define their own SYNOD_
+ * variables, so the broker does not reject unknown ones.
  */
 export function warningsOfVariable(name: string, variables: readonly string[]): string[] {
   // The common prefix would make all short names look alike.

@@ -20,7 +20,7 @@ export function trustAnchors(pem: string): TrustAnchors {
   return { ca: pemOf(current), allowPartialTrustChain: true }
 }
 
-/** Throws if there is no certificate, or a damaged one. OpenSSL would skip it silently in a list of CAs. */
+/** Throws if the PEM text contains no certificate or a corrupt one. OpenSSL silently skips a corrupt CA. */
 export function parseCertificates(pem: string): [X509Certificate, ...X509Certificate[]] {
   const [first, ...others] = Array.from(pem.matchAll(CERTIFICATE), ([block, base64 = '']) => {
     try {

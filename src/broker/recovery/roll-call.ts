@@ -4,7 +4,7 @@ import { SynodError } from '../../errors.ts'
 import { PeerSilent, PeerUnreachable, type Hello, type PeerAddress } from '../../transport/transport.ts'
 import type { BrokerId, StoreId } from '../../types/ids.ts'
 
-/** Requests the identity of the broker at an address. Rejects with `PeerUnreachable` if there is no response. */
+/** Asks the broker at this address for its identity. Errors: `PeerUnreachable` if it does not respond. */
 export type AskHello = (address: PeerAddress) => Promise<Hello>
 
 /** Retries, because a broker may be starting right now. */
