@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 
 import type { SynodError } from '../../errors.ts'
 import type { Claim } from '../../limits/pool.ts'
+import { disconnect } from '../../listener/raw-socket.ts'
 import { turnOf, type Holder } from '../../types/holder.ts'
 import type { Pools } from './pools.ts'
 
@@ -48,7 +49,7 @@ export class ConnectionAccount {
     this.#place = place
     this.#holder = place.holder
     this.#backlog = pools.backlogs.claim(place.holder, this.#evict)
-    this.onEvicted = () => void socket.destroy()
+    this.onEvicted = () => disconnect(socket)
   }
 
   get holder(): Holder {

@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../errors.ts'
 import type { Claim } from '../../limits/pool.ts'
+import { disconnect } from '../../listener/raw-socket.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
@@ -86,7 +87,7 @@ export class ConnectionTracker {
     })
     request.chargeTo(account, pending.size > 1)
     if (pending.size === 1) return undefined
-    if (pending.size > PENDING_RESPONSES_MAX) socket.destroy()
+    if (pending.size > PENDING_RESPONSES_MAX) disconnect(socket)
     return latest !== undefined && pending.has(latest) ? latest : undefined
   }
 
@@ -161,7 +162,7 @@ export class ConnectionTracker {
       const { pending, drain } = connection
       const isWaiting = pending.size > 0 && drain.waitingBytes > 0
       if (drain.moved() || !isWaiting || wasPaused) connection.movedAtMs = nowMs
-      else if (nowMs - connection.movedAtMs >= this.#responseStallMs) socket.destroy()
+      else if (nowMs - connection.movedAtMs >= this.#responseStallMs) disconnect(socket as Socket)
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { Meter } from '../../limits/meter.ts'
+import { disconnect } from '../../listener/raw-socket.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { ConnectionAccount } from '../server/connection-account.ts'
 import { STALL_MS_MAX } from '../options.ts'
@@ -223,7 +224,7 @@ export class WebSocketConnection {
     const wasPaused = this.#pauses.check(nowMs) > 0
     // While messages are held, the broker cannot hear the client.
     if (hasHeard || hasSent || wasPaused || this.isHolding) this.#aliveAtMs = nowMs
-    if (this.#isGivenUp) return this.#webSocket.terminate()
+    if (this.#isGivenUp) return this.terminate()
     // A ping queues behind all buffered data, including the kernel's, so a backlog delays the pong.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten
     const unheardBytes = this.#socket.bytesWritten - this.#heardAtBytes
@@ -249,6 +250,7 @@ export class WebSocketConnection {
   }
 
   terminate(): void {
+    disconnect(this.#socket)
     this.#webSocket.terminate()
   }
 

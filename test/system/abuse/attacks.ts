@@ -5,7 +5,7 @@ const MIB = 2 ** 20
 const SPACES = Buffer.alloc(4 * MIB - 4_096, ' ')
 
 /** The topics that attackers use: `deep` has large records, `wide` has many empty partitions. */
-export const DEEP = { recordCount: 400, recordBytes: 256 * 1024 }
+export const DEEP = { recordCount: 100, recordBytes: 1_000_000 }
 export const WIDE_PARTITIONS = 100
 
 /** One way to make a broker hold something. The socket is connected, and never reads. */
@@ -20,7 +20,8 @@ export interface Attack {
 const head = (line: string, headers = ''): string => `${line} HTTP/1.1\r\nHost: localhost\r\n${headers}\r\n`
 const upgrade = (path: string, authorization: string): string =>
   `${handshake(path).slice(0, -2)}${authorization}\r\n`
-const offsetOf = (round: number): number => (round * 7) % (DEEP.recordCount - 50)
+/** The records after each offset are more than the kernel's buffers take. */
+const offsetOf = (round: number): number => (round * 7) % (DEEP.recordCount - 20)
 
 /** The header of a text frame whose mask changes nothing. */
 function frameHeader(payloadBytes: number): Buffer {

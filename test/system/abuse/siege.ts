@@ -9,6 +9,8 @@ import { DEEP, WIDE_PARTITIONS, type Attack } from './attacks.ts'
 
 /** An attacker whose connection was closed returns after this time. */
 const RETURN_MS = 2_000
+/** An attacker checks this often whether its connection was reset. */
+const CHECK_MS = 500
 const HOSTILE_KEYS = 3
 /** The first is also the modest caller's. Only Linux has the others without setup. */
 const HOSTILE_ADDRESSES = process.platform === 'linux' ? 8 : 1
@@ -63,9 +65,13 @@ export class Siege {
     const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true }).pause()
     this.#sockets.add(socket)
     socket.on('error', () => {}).on('end', () => socket.destroy())
-    socket.once('connect', () =>
-      attack.run(socket, `Authorization: Bearer ${this.#keys.hostile[round % HOSTILE_KEYS]}\r\n`, round),
-    )
+    socket.once('connect', () => {
+      attack.run(socket, `Authorization: Bearer ${this.#keys.hostile[round % HOSTILE_KEYS]}\r\n`, round)
+      // A socket that is never read would not notice its end. This reads the first bytes only, and an empty write reports a reset.
+      socket.read(0)
+      const check = setInterval(() => socket.writableLength === 0 && socket.write(''), CHECK_MS)
+      socket.once('close', () => clearInterval(check))
+    })
     socket.once('close', () => {
       this.#sockets.delete(socket)
       setTimeout(() => this.add(attack, generation), RETURN_MS).unref()
