@@ -15,6 +15,7 @@ import { BrokerSecrets, type SecretChange } from './broker/secrets/broker-secret
 import { describeSecretMetrics } from './broker/secrets/metrics.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
+import { READER_SCHEDULER } from './gateway/follow/fair-scheduler.ts'
 import { Gateway } from './gateway/gateway.ts'
 import type { Pool } from './limits/pool.ts'
 import { ManagementServer } from './gateway/management.ts'
@@ -172,6 +173,7 @@ class Broker implements RunningBroker {
       transport,
       secrets: secrets.cluster,
       describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
+      paceLoads: (byteCount) => READER_SCHEDULER.enter(byteCount, 'disk'),
       bootstrapCalls: bootstrapCalls(config, secrets),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),

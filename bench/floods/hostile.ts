@@ -10,6 +10,7 @@ import { withCluster } from '../support/run.ts'
  * strangers and with three keys that have no limits, and return when they are disconnected. Meanwhile a fourth key produces and
  * reads. It exits with 1 if one of that key's requests fails, or the broker's memory exceeds its setting.
  * `npm run bench:hostile [-- --connections 2000 --seconds 60 --memory 1024]`, with the memory in MiB. ONLY=words selects attacks.
+ * With NEIGHBOURS=1, an eighth of the attackers use the modest key's address.
  */
 const { counts } = benchOptions({ connections: 2_000, seconds: 60, memory: 1_024 })
 const attacks = Object.entries(ATTACKS).filter(([name]) => name.includes(process.env['ONLY'] ?? ''))
@@ -17,6 +18,7 @@ const attacks = Object.entries(ATTACKS).filter(([name]) => name.includes(process
 await withCluster(
   async (cluster) => {
     const siege = await Siege.prepare(cluster)
+    siege.sharesAddress = process.env['NEIGHBOURS'] === '1'
     const requests = Object.entries(siege.modestRequests())
     for (const [, request] of requests) await request()
     const memory = new MemoryWatch(cluster.broker('1').pid)

@@ -21,7 +21,7 @@ import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import { Loop } from '../partition/replica/loop.ts'
 import { Registry } from '../partition/hosting/registry.ts'
-import { ReadAhead } from '../partition/log/read-ahead.ts'
+import { ReadAhead, type LoadPace } from '../partition/log/read-ahead.ts'
 import type { ReplicaEvents } from '../partition/replica/replica-history.ts'
 import type { ReplicaHost } from '../partition/replica/replica-host.ts'
 import { Router } from '../partition/routing/router.ts'
@@ -40,6 +40,8 @@ export interface Environment {
   readonly secrets: ClusterSecrets
   /** Only a real network has TLS. */
   readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
+  /** Only a real event loop is shared with clients. */
+  readonly paceLoads?: LoadPace
   readonly clock: Clock
   /** This machine's wall clock, in epoch milliseconds. */
   readonly wallMs: () => number
@@ -142,7 +144,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     checkpointEntries: config.overrides?.checkpointEntries,
   })
   const audit = new AuditLog({ auditLogger: logger, ...environment, broker: brokerId, wallMs })
-  const readAhead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs())
+  const readAhead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs(), environment.paceLoads)
   const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
   return { ...shared, self, audit, replicaEvents, readAhead, ...parts }
 }

@@ -6,6 +6,10 @@ import {
   type ServerOptions,
 } from 'node:http'
 import type { Socket } from 'node:net'
+import { chargeParser, endPace, PARSER_WORK } from './read-pace.ts'
+
+/** The parser spends more time on a smaller chunk than the broker spends on its bytes. */
+const SMALL_CHUNK_BYTES = 256
 
 /**
  * The class of requests for a server that chooses which upgrades it takes. Node 20 has no option for that: it takes every
@@ -20,20 +24,33 @@ export function requestClass(
   takesUpgrade: (request: IncomingMessage) => boolean,
   Base = IncomingMessage,
 ): typeof IncomingMessage {
-  // These fields cannot be private: Node's constructor sets `upgrade` before they would exist.
+  // The first two fields cannot be private: Node's constructor sets `upgrade` before they would exist.
   return class extends Base {
     declare isUpgradeOffered: boolean | null
     declare isUpgradeTaken: boolean | undefined
+    #smallChunkCount = 0
 
     /** Node asks again after parsing, and must get the same answer. */
     get upgrade(): boolean {
-      return (this.isUpgradeTaken ??=
-        this.socket.destroyed || (this.isUpgradeOffered === true && takesUpgrade(this)))
+      this.isUpgradeTaken ??= this.socket.destroyed || (this.isUpgradeOffered === true && takesUpgrade(this))
+      if (this.isUpgradeTaken) endPace(this.socket)
+      return this.isUpgradeTaken
     }
 
     set upgrade(isOffered: boolean | null) {
       this.isUpgradeOffered = isOffered
       this.isUpgradeTaken ??= undefined
+    }
+
+    override push(chunk: Buffer | null, encoding?: BufferEncoding): boolean {
+      if (chunk !== null && chunk.byteLength < SMALL_CHUNK_BYTES && this.#smallChunkCount++ > 0)
+        chargeParser(this.socket, PARSER_WORK.smallChunk)
+      return super.push(chunk, encoding)
+    }
+
+    /** Node calls this to discard the rest of a body after its response. Its own version would bypass `push`. */
+    _dump(): void {
+      this.removeAllListeners('data').resume()
     }
   }
 }

@@ -4,6 +4,7 @@ import { Pool, type Claim } from '../limits/pool.ts'
 import { plainAddress, strangerAt } from '../types/holder.ts'
 import { invariant } from '../types/invariant.ts'
 import { rawSocketOf } from './raw-socket.ts'
+import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
 export interface ListenerOptions {
@@ -21,7 +22,14 @@ export interface ListenerOptions {
 
 /** The idle time after which TCP sends keep-alive probes. They detect clients that vanish while they wait. */
 const KEEP_ALIVE_PROBE_MS = 30_000
-const BACKLOG = 1_024
+/** Linux's default limit. A client that finds the backlog full tries again only after seconds. */
+const BACKLOG = 4_096
+const TCP_OPTIONS = {
+  allowHalfOpen: true,
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
+}
 
 /** One port of a broker, with or without TLS. */
 export class Listener {
@@ -29,31 +37,34 @@ export class Listener {
   readonly #options: ListenerOptions
   readonly #tcp: Server
   readonly #front: TlsFront | undefined
+  readonly #pace = new ReadPace()
   readonly #places = new WeakMap<Socket, Claim>()
 
   constructor(options: ListenerOptions) {
-    const { name, http, front, connectionsMax: capacity } = options
-    const serve = (socket: Socket): void => void http.emit('connection', socket)
+    const { name, front, connectionsMax: capacity } = options
     this.#options = options
-    this.#front = front === undefined ? undefined : new TlsFront({ ...front, serve })
+    this.#front = front && new TlsFront({ ...front, serve: (socket, http) => this.#serve(socket, http) })
     this.connections = new Pool({
       name: `${name}-connections`,
       unit: 'connections',
       capacity,
       loser: 'oldest',
     })
-    this.#tcp = createServer(
-      { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS },
-      (socket) => {
-        const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
-        const place = this.connections.claim(holder, () => socket.destroy())
-        if (!place.take(1)) return void socket.destroy()
-        this.#places.set(socket, place)
-        socket.once('close', () => place.release())
-        if (this.#front === undefined) serve(socket)
-        else this.#front.accept(socket, holder.caller)
-      },
-    )
+    this.#tcp = createServer(TCP_OPTIONS, (socket) => this.#accept(socket))
+  }
+
+  #accept(socket: Socket): void {
+    const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
+    const place = this.connections.claim(holder, () => socket.destroy())
+    if (!place.take(1)) return void socket.destroy()
+    this.#places.set(socket, place)
+    socket.once('close', () => place.release())
+    if (this.#front === undefined) this.#serve(socket)
+    else this.#front.accept(socket, holder.caller)
+  }
+
+  #serve(socket: Socket, http = this.#options.http): void {
+    this.#pace.serve(socket, this.placeOf(socket), http)
   }
 
   /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */
@@ -86,6 +97,7 @@ export class Listener {
   /** Stops accepting, and closes idle connections and handshakes. Resolves when the caller has closed the others. */
   close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#tcp.close(() => resolve()))
+    this.#pace.close()
     this.#front?.close()
     this.#options.http.close()
     return closed

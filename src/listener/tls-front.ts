@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import type { Server, Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
@@ -26,8 +26,8 @@ export interface ListenerTls {
 
 export interface TlsFrontOptions {
   readonly tls: ListenerTls
-  /** Receives each connection that is ready for HTTP. */
-  serve(socket: Socket): void
+  /** Receives each connection that is ready for HTTP. `http` replaces the listener's server. */
+  serve(socket: Socket, http?: HttpServer): void
   /** Responds to a plain request on a port that requires TLS. The connection is then closed. */
   refusePlaintext(request: IncomingMessage, response: ServerResponse): void
   /** The port demands client certificates, and has rejected one. */
@@ -46,10 +46,10 @@ export class TlsFront {
   readonly #options: TlsFrontOptions
   readonly #limits: HandshakeLimits
   readonly #queue: HandshakeQueue<Socket>
-  /** The connections that have not been passed to `serve`. */
+  /** The connections that the listener's server does not have. */
   readonly #held = new Set<Socket>()
   /** A separate server, so that no refused request can reach a real handler. */
-  readonly #refusing: Server
+  readonly #refusing: HttpServer
   #current: { readonly certificates: Certificates | undefined; readonly server: Server } | undefined
 
   constructor(options: TlsFrontOptions) {
@@ -94,12 +94,11 @@ export class TlsFront {
       if (tls.allowsPlaintext) {
         clearTimeout(deadline)
         this.#release(socket)
-      } else this.#refusing.emit('connection', socket)
-      socket.resume()
+      } else this.#options.serve(socket, this.#refusing)
     })
   }
 
-  /** Closes the connections that have not been passed to `serve`. */
+  /** Closes the connections that the listener's server does not have. */
   close(): void {
     for (const socket of this.#held) socket.destroy()
   }

@@ -3,6 +3,8 @@ import type { BrokerId } from '../types/ids.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
 import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS, JSON_VALUES_MAX } from './limits.ts'
 
+const CHUNKS_MAX = 16
+
 /** An error that the internal listener returns as a problem document. */
 export class RequestProblem extends Error {
   override readonly name = 'RequestProblem'
@@ -62,7 +64,8 @@ export function readBody(message: IncomingMessage, bytesMax = JSON_BODY_BYTES_MA
     }
     message.on('data', (chunk: Buffer) => {
       byteLength += chunk.length
-      chunks.push(chunk)
+      // A list of one-byte chunks would take hundreds of times their size.
+      if (chunks.push(chunk) > CHUNKS_MAX) chunks.push(Buffer.concat(chunks.splice(0)))
       if (byteLength > bytesMax) {
         fail(new RequestProblem(413, 'Body too large', `The body has more than ${bytesMax} bytes.`))
       }

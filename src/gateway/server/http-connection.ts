@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { SynodError } from '../../errors.ts'
 import type { Claim } from '../../limits/pool.ts'
 import { disconnect } from '../../listener/raw-socket.ts'
+import { afterReading, chargeParser, PARSER_WORK } from '../../listener/read-pace.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
@@ -87,6 +88,7 @@ export class ConnectionTracker {
     })
     request.chargeTo(account, pending.size > 1)
     if (pending.size === 1) return undefined
+    chargeParser(socket, PARSER_WORK.pipelinedRequest)
     if (pending.size > PENDING_RESPONSES_MAX) disconnect(socket)
     return latest !== undefined && pending.has(latest) ? latest : undefined
   }
@@ -233,9 +235,9 @@ export function handleConnectionError(
   parts: ConnectionErrorParts,
 ): void {
   if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') return failConnection(error, socket, parts)
-  // After a process pause, Node checks timeouts before it reads buffered input. Let it read first.
+  // The headers may have arrived while this process was paused, or while the connection waited for its turn.
   const latest = parts.connections.latestOn(socket)
-  setImmediate(() => {
+  afterReading(socket as Socket, () => {
     if (parts.connections.latestOn(socket) === latest) failConnection(error, socket, parts)
   })
 }

@@ -16,6 +16,9 @@ export const POSITIONS_MAX = 1_000
 /** Prefetched batches may be evicted if their reader has not returned for this long. */
 const IDLE_MS_MAX = 2_000
 
+/** Charges bytes that were loaded to the event loop, and returns a promise if further loads have to wait. */
+export type LoadPace = (byteCount: number) => Promise<void> | undefined
+
 interface Prefetched {
   readonly batches: readonly CommittedBatch[]
   readonly byteLength: number
@@ -39,11 +42,13 @@ export class ReadAhead {
   })
   readonly #bytesMax: number
   readonly #nowMs: () => number
+  readonly #pace: LoadPace | undefined
   /** By group and next offset, oldest first. */
   readonly #prefetched = new Map<string, Prefetched>()
   #bytes = 0
 
-  constructor(bytesMax: number, nowMs: () => number) {
+  constructor(bytesMax: number, nowMs: () => number, pace?: LoadPace) {
+    this.#pace = pace
     this.#bytesMax = bytesMax
     this.#nowMs = nowMs
   }
@@ -79,12 +84,17 @@ export class ReadAhead {
   ): Promise<readonly CommittedBatch[]> {
     const wasAborted = signal?.aborted
     const charged = holder ?? { group: `partition:${group}`, caller: '', isAdmin: false }
-    return this.loads.run(charged, async () => (signal?.aborted === wasAborted ? load() : []))
+    return this.loads.run(charged, async () => {
+      const batches = signal?.aborted === wasAborted ? await load() : []
+      // A queue of loads would make every iteration of the event loop long.
+      if (this.loads.places.used > 0) await this.#pace?.(bytesOf(batches))
+      return batches
+    })
   }
 
   #keep(key: string, rest: readonly CommittedBatch[]): void {
     this.#remove(key)
-    const byteLength = rest.reduce((sum, batch) => sum + batch.byteLength, 0)
+    const byteLength = bytesOf(rest)
     const fits = this.#bytes + byteLength <= this.#bytesMax
     const kept = fits ? { batches: rest, byteLength } : { batches: [], byteLength: 0 }
     this.#prefetched.set(key, { ...kept, keptAtMs: this.#nowMs() })
@@ -116,4 +126,8 @@ export class ReadAhead {
 
 function keyOf(group: GroupId, offset: number): string {
   return `${group} ${offset}`
+}
+
+function bytesOf(batches: readonly CommittedBatch[]): number {
+  return batches.reduce((sum, batch) => sum + batch.byteLength, 0)
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { AHEAD, POSITIONS_MAX, ReadAhead, type ReadLimits } from '../../../src/partition/log/read-ahead.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import type { CommittedBatch } from '../../../src/types/record.ts'
+import { eventually } from '../../support/eventually.ts'
 
 const [A, B] = [groupId(1), groupId(2)]
 const BATCH_BYTES = 100
@@ -69,4 +70,24 @@ test('the number of tracked positions is bounded', async () => {
   await read(A, 12)
   await read(A, 2)
   assert.deepEqual(loads, [AHEAD, PIECE])
+})
+
+test('while loads wait, the next one starts only when the pace allows it', async () => {
+  const turns: (() => void)[] = []
+  const pace = (byteCount: number) => {
+    assert.equal(byteCount, 2 * BATCH_BYTES)
+    return new Promise<void>((resolve) => turns.push(resolve))
+  }
+  const ahead = new ReadAhead(0, () => 0, pace)
+  let loadCount = 0
+  const read = (offset: number) =>
+    ahead.read({ group: A, offset }, PIECE, async () => (loadCount++, batchesFrom(offset, 2)))
+  await read(0)
+  assert.equal(turns.length, 0, 'A single reader is not paced.')
+  const reads = Promise.all([10, 20, 30, 40, 50].map(read))
+  await eventually(() => assert.equal(turns.length, 4))
+  assert.equal(loadCount, 5)
+  for (const turn of turns) turn()
+  await reads
+  assert.equal(loadCount, 6)
 })

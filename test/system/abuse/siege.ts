@@ -12,8 +12,9 @@ const RETURN_MS = 2_000
 /** An attacker checks this often whether its connection was reset. */
 const CHECK_MS = 500
 const HOSTILE_KEYS = 3
-/** The first is also the modest caller's. Only Linux has the others without setup. */
-const HOSTILE_ADDRESSES = process.platform === 'linux' ? 8 : 1
+const HOSTILE_ADDRESSES = 8
+/** Only Linux has more than one loopback address without setup. */
+const addressOf = (index: number): string => `127.0.0.${process.platform === 'linux' ? index + 1 : 1}`
 
 const bearer = (key: string) => ({ authorization: `Bearer ${key}` })
 
@@ -26,6 +27,8 @@ export class Siege {
   #generation = 0
   /** How many connections the attackers have opened. */
   connectionCount = 0
+  /** One of the attackers' addresses is also that of the modest callers. */
+  sharesAddress = true
 
   private constructor(
     url: string,
@@ -61,7 +64,7 @@ export class Siege {
     if (generation !== this.#generation) return
     const round = this.connectionCount++
     const port = attack.port === 'internal' ? this.#internalPort : Number(new URL(this.#url).port)
-    const localAddress = `127.0.0.${1 + (round % HOSTILE_ADDRESSES)}`
+    const localAddress = addressOf((round % HOSTILE_ADDRESSES) + (this.sharesAddress ? 0 : 1))
     const socket = connect({ host: '127.0.0.1', port, localAddress, allowHalfOpen: true }).pause()
     this.#sockets.add(socket)
     socket.on('error', () => {}).on('end', () => socket.destroy())

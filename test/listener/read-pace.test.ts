@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, IncomingMessage, type RequestListener } from 'node:http'
+import { connect, type Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { test, type TestContext } from 'node:test'
+import { connect as connectTls } from 'node:tls'
+import { loadCertificates } from '../../src/listener/certificates.ts'
+import { requestClass } from '../../src/listener/http-server.ts'
+import { Listener } from '../../src/listener/listener.ts'
+import { afterReading } from '../../src/listener/read-pace.ts'
+import { eventually } from '../support/eventually.ts'
+import { upTo } from '../support/lists.ts'
+import { tempDir } from '../support/temp-dir.ts'
+import { TestCertificates } from '../support/tls/certificates.ts'
+
+const CLIENTS = 12
+const CHUNKS = 10_000
+const TINY_CHUNKS = `POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${'1\r\nx\r\n'.repeat(CHUNKS)}0\r\n\r\n`
+
+const sendLength: RequestListener = (request, response) =>
+  void text(request).then(
+    (body) => response.end(`length ${body.length}`),
+    () => {},
+  )
+
+/** Counts the chunks that the parser delivers, and the most in one iteration of the event loop. */
+async function open(t: TestContext, { handle = sendLength, isEncrypted = false } = {}) {
+  const chunks = { count: 0, inIteration: 0, inIterationMax: 0 }
+  class CountingRequest extends IncomingMessage {
+    override push(chunk: Buffer | null): boolean {
+      if (chunks.inIteration++ === 0) setImmediate(() => (chunks.inIteration = 0))
+      chunks.inIterationMax = Math.max(chunks.inIterationMax, chunks.inIteration)
+      chunks.count += chunk?.length ?? 0
+      return super.push(chunk)
+    }
+  }
+  const files = new TestCertificates(tempDir(t))
+  const certificates = loadCertificates('public', { certFile: files.certFile, keyFile: files.keyFile })
+  const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} }
+  const http = createServer({ IncomingMessage: requestClass(() => false, CountingRequest) }, handle)
+  const served: Socket[] = []
+  http.on('connection', (socket) => served.push(socket))
+  const listener = new Listener({
+    name: 'public',
+    http,
+    front: isEncrypted ? { tls, refusePlaintext: () => {} } : undefined,
+    connectionsMax: 1_000,
+    onError: (error) => assert.fail(error),
+  })
+  await listener.listen({ host: '127.0.0.1', port: 0 })
+  const clients: Socket[] = []
+  t.after(() => {
+    const closed = listener.close()
+    http.closeAllConnections()
+    for (const client of clients) client.destroy()
+    return closed
+  })
+  const dial = (): Socket => {
+    const address = { host: '127.0.0.1', port: listener.port }
+    clients.push(isEncrypted ? connectTls({ ...address, ca: files.ca }) : connect(address))
+    return clients.at(-1)!.on('error', () => {})
+  }
+  /** All clients send at once, when the server has their connections. Resolves when it has read the first. */
+  const flood = async (): Promise<Socket[]> => {
+    const sockets = upTo(CLIENTS).map(dial)
+    await eventually(() => assert.equal(served.length, CLIENTS))
+    for (const socket of sockets) socket.write(TINY_CHUNKS)
+    while (chunks.count === 0) await new Promise(setImmediate)
+    return sockets
+  }
+  return { listener, chunks, served, dial, flood }
+}
+
+const answerOf = async (socket: Socket): Promise<string> => String((await once(socket, 'data'))[0])
+
+for (const isEncrypted of [false, true])
+  test(`tiny chunks are spread over iterations, and none is lost${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+    const { chunks, flood } = await open(t, { isEncrypted })
+    for (const answer of await Promise.all((await flood()).map(answerOf)))
+      assert.match(answer, /length 10000$/)
+    assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+  })
+
+test('a body that is discarded after its response is paced too', async (t) => {
+  const { chunks, flood } = await open(t, { handle: (_request, response) => void response.end() })
+  await flood()
+  await eventually(() => assert.equal(chunks.count, CLIENTS * CHUNKS))
+  assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+})
+
+test("a debtor's new connections wait, but a usual request from its address passes them", async (t) => {
+  const { listener, chunks, dial, flood } = await open(t)
+  await flood()
+  const [costly, usual] = [dial(), dial()]
+  costly.write(TINY_CHUNKS)
+  usual.write('POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nab')
+  const late = answerOf(costly)
+  assert.match(await answerOf(usual), /length 2$/)
+  assert.ok(chunks.count < (CLIENTS / 2) * CHUNKS, `after ${chunks.count} chunks`)
+  assert.ok(listener.connections.used > CLIENTS + 2, 'The bytes that wait are charged.')
+  assert.match(await late, /length 10000$/)
+  assert.ok(chunks.count > (CLIENTS / 2) * CHUNKS, `after ${chunks.count} chunks`)
+  assert.equal(listener.connections.used, CLIENTS + 2)
+})
+
+test('a timeout is judged only after the connection has had its turn', async (t) => {
+  const { served, flood } = await open(t)
+  await flood()
+  const waiting = served.findLast(({ bytesRead }) => bytesRead === 0)!
+  await new Promise<void>((resolve) => afterReading(waiting, resolve))
+  assert.ok(waiting.bytesRead > 0)
+})
