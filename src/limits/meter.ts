@@ -26,16 +26,26 @@ const UNITS: Readonly<Record<LocalLimit, string>> = {
  * afterwards, so a record of any size passes eventually. Without a limit, each method returns after one comparison.
  */
 export class Meter {
-  /** A long request replaces it when the caller's rights change. */
-  principal: Principal
+  #principal: Principal
+  #holder: Holder | undefined
   readonly #usage: UsageTable
   readonly #address: string
   #stream: { readonly callerId: string; holdCount: number } | undefined
 
   constructor(usage: UsageTable, principal: Principal, address: string) {
     this.#usage = usage
-    this.principal = principal
+    this.#principal = principal
     this.#address = address
+  }
+
+  /** A long request replaces it when the caller's rights change. */
+  get principal(): Principal {
+    return this.#principal
+  }
+
+  set principal(principal: Principal) {
+    this.#principal = principal
+    this.#holder = undefined
   }
 
   /** Callers with the same id share their limits. The id of an anonymous caller is its address. */
@@ -51,7 +61,7 @@ export class Meter {
 
   /** To whom pools charge this request or connection. */
   get holder(): Holder {
-    return holderOf(this.principal, this.#address)
+    return (this.#holder ??= holderOf(this.#principal, this.#address))
   }
 
   /** Errors: 'rate-limited' if the bucket is empty. */

@@ -33,14 +33,17 @@ export function setCommonHeaders(response: ServerResponse, context: RequestConte
   response.setHeader('X-Frame-Options', 'DENY')
 }
 
-/** Sends a produce response with all headers in one call. Node takes twice as long with `setHeader`. */
+/** Sends a produce response. It avoids `setHeader` and spreads, which each cost several percent of a leader's time. */
 export function sendProduced(
   response: ServerResponse,
   context: RequestContext,
   { status, headers, body }: FullResponse & { readonly body: string },
 ): void {
-  const all = { ...commonHeaders(context), ...headers, 'Content-Type': 'application/json' }
-  sendResponse(response, { status, headers: all, body })
+  if (response.headersSent || response.destroyed) return
+  const all: OutgoingHttpHeaders = Object.assign(commonHeaders(context), headers)
+  all['Content-Type'] = 'application/json'
+  all['Content-Length'] = Buffer.byteLength(body)
+  response.writeHead(status, all).end(body)
 }
 
 /** Sends a complete response. For HEAD, Node omits the body. */
