@@ -20,6 +20,8 @@ interface PathEntry {
 export class RouteTable {
   readonly #byLength = new Map<number, PathEntry[]>()
   readonly #subtrees: PathEntry[] = []
+  /** Most requests of a busy broker go to the same path as the one before. */
+  #latest: { readonly method: string; readonly path: string; readonly match: Match } | undefined
 
   constructor(endpoints: readonly Endpoint[]) {
     for (const endpoint of endpoints) this.#add(endpoint)
@@ -27,6 +29,12 @@ export class RouteTable {
 
   /** Errors: 'not-found', 'method-not-allowed' with `allow`, 'malformed-request'. */
   match(method: string, path: string): Match {
+    if (this.#latest?.path !== path || this.#latest.method !== method)
+      this.#latest = { method, path, match: this.#match(method, path) }
+    return this.#latest.match
+  }
+
+  #match(method: string, path: string): Match {
     const segments = path.split('/')
     const entry = this.#find(segments)
     if (entry === undefined) throw new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)

@@ -29,7 +29,7 @@ export function namedContentType(contentType: string | undefined): string | unde
 }
 
 export function isJsonType(contentType: string | undefined): boolean {
-  if (contentType === undefined) return false
+  if (contentType === undefined || !/json/i.test(contentType)) return false
   const essence = (contentType.split(';', 1)[0] ?? '').trim().toLowerCase()
   return essence === 'application/json' || (essence.endsWith('+json') && essence.includes('/'))
 }

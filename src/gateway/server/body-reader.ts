@@ -55,7 +55,7 @@ export class BodyReader {
       let buffer: Buffer = NO_BYTES
       const settle = (): void => {
         this.#readings.delete(request)
-        request.off('data', take).off('end', end).off('close', gone).off('error', gone)
+        request.off('data', take).off('end', end).off('close', gone)
       }
       const fail = (error: Error): void => {
         settle()
@@ -101,7 +101,7 @@ export class BodyReader {
       if (!reserve(Number(request.headers['content-length'] ?? 0))) return
       if (awaitsContinue) response.writeContinue()
       this.#readings.set(request, reading)
-      request.on('data', take).on('end', end).on('close', gone).on('error', gone)
+      request.on('data', take).on('end', end).on('close', gone)
       // A request that was aborted before the listeners were added emits no more events.
       if (request.destroyed && !request.readableEnded) gone()
     })
