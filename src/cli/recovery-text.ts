@@ -8,8 +8,15 @@ export function recoveryText(recovery: RecoveryJson, confirm: string): string {
   const rows = partitions.map((each) => rowOf(`${each.topic}/${each.partition}`, each, recordsAtRisk(each)))
   if (metadata !== undefined)
     rows.unshift(rowOf('the metadata', metadata, 'the latest changes of topics and keys'))
-  if (rows.length === 0)
-    return [...lines, 'The metadata and all partitions have a majority. No recovery is needed.'].join('\n')
+  if (rows.length === 0) {
+    lines.push('The metadata and all partitions have a majority. No recovery is needed.')
+    if (lost.length > 0)
+      lines.push(
+        'Start the missing brokers, with empty data folders if their disks are gone. To do without one, run:',
+        `  synod broker remove ${lost[0]} --force`,
+      )
+    return lines.join('\n')
+  }
   lines.push(
     '',
     table(['without a majority', 'voters', 'continues on', 'may be lost'], rows),

@@ -18,7 +18,6 @@ import type { GroupKey, Leadership } from './leadership.ts'
 import { Mailbox } from './mailbox.ts'
 
 export const WAITING_PER_GROUP_MAX = 10_000
-const WAITING_PER_BROKER_MAX = 50_000
 
 /** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
 export class Fetches {
@@ -117,8 +116,6 @@ export class Fetches {
     if (mailbox.has(ticket)) return mailbox
     if (queue.waiterCount >= WAITING_PER_GROUP_MAX)
       throw overloaded(`${WAITING_PER_GROUP_MAX} fetches are already waiting for group '${call.key.name}'.`)
-    if (mailbox.size >= WAITING_PER_BROKER_MAX)
-      throw overloaded('Too many fetches are waiting at this broker.')
     mailbox.expect(
       ticket,
       queue.wait(call, call.waitMs, (outcome) => mailbox.put(ticket, outcome)),

@@ -27,10 +27,6 @@ export class Mailbox {
     this.#unattended.setIn(UNATTENDED_MS_MAX)
   }
 
-  get size(): number {
-    return this.#waiting.size + this.#outcomes.size
-  }
-
   has(ticket: number): boolean {
     return this.#waiting.has(ticket) || this.#outcomes.has(ticket)
   }

@@ -8,11 +8,13 @@ import type { FeedDefinition } from './feed.ts'
 
 /** A long history is converted and written in pieces of this size, so a client that does not read holds only one piece. */
 const PIECE_EVENTS_MAX = 250
+/** A feed takes as much memory as this many readers of a partition. */
+const READER_PLACES = 3
 
 export const CLUSTER_FEED: FeedDefinition = {
   rule: 'credentials',
   schemas: CLUSTER_EVENT_SCHEMAS,
-  async *open({ ports, meter }, { after }, signal) {
+  async *open({ ports, meter, account }, { after }, signal) {
     const feed = ports.cluster.watch({
       after,
       signal,
@@ -20,15 +22,20 @@ export const CLUSTER_FEED: FeedDefinition = {
       seesTopic: (topic) => permits(meter.principal.grants, 'see-topic', { topic }),
       seesOperations: () => permits(meter.principal.grants, 'observe'),
     })
-    for await (const { events, cursor } of feed) {
-      for (let start = 0; start < events.length; start += PIECE_EVENTS_MAX) {
-        const end = start + PIECE_EVENTS_MAX
-        // Only the last piece has a cursor, so a client that resumes never misses an event.
-        yield {
-          events: events.slice(start, end).map(eventJson),
-          cursor: end < events.length ? undefined : cursor,
+    const places = account.take('readers', READER_PLACES)
+    try {
+      for await (const { events, cursor } of feed) {
+        for (let start = 0; start < events.length; start += PIECE_EVENTS_MAX) {
+          const end = start + PIECE_EVENTS_MAX
+          // Only the last piece has a cursor, so a client that resumes never misses an event.
+          yield {
+            events: events.slice(start, end).map(eventJson),
+            cursor: end < events.length ? undefined : cursor,
+          }
         }
       }
+    } finally {
+      places.release()
     }
   },
 }

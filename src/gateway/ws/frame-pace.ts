@@ -9,8 +9,10 @@ export type FrameCost = 'small' | 'request' | 'produce'
 const SMALL_FRAME_BYTES = 4 * 1024
 /** Enough for an ack and a credit frame for each record that a worker can hold. */
 const PREPAID_MAX = 20_000
-/** A client takes its turn with the others after this many frames of one read, so one that sends few never queues. */
+/** A client takes its turn with the others after this many frames of one read, so one that sends a few acks never queues. */
 const FRAMES_PER_TURN = 16
+/** Starting a subscription takes as long as this many other frames. */
+const FRAMES_PER_REQUEST = 64
 /** A few milliseconds of work. A process has one event loop, so all its sockets share it. */
 const FRAME_SCHEDULER = new FairScheduler(512)
 
@@ -56,8 +58,10 @@ export class FramePace {
       return
     }
     const count = Math.ceil((byteCount + 1) / SMALL_FRAME_BYTES)
-    if (cost === 'request') this.pay(Math.max(1, count * SMALL_COST))
-    else if (count > this.#prepaidCount) this.pay(count * SMALL_COST)
+    if (cost === 'request') {
+      this.#frameCount += FRAMES_PER_REQUEST
+      this.pay(Math.max(1, count * SMALL_COST))
+    } else if (count > this.#prepaidCount) this.pay(count * SMALL_COST)
     else this.#prepaidCount -= count
   }
 

@@ -4,7 +4,7 @@ import { handshake } from './support.ts'
 const MIB = 2 ** 20
 const SPACES = Buffer.alloc(4 * MIB - 4_096, ' ')
 
-/** The topics that attackers use: `deep` has large records, `wide` has many empty partitions. */
+/** The topics that attackers use: `deep` has large records, `wide` has many empty partitions, and `jobs` has one. */
 export const DEEP = { recordCount: 100, recordBytes: 1_000_000 }
 export const WIDE_PARTITIONS = 100
 
@@ -40,8 +40,13 @@ function sendAll(socket: Socket, ...pieces: (string | Buffer)[]): void {
   for (const piece of pieces) socket.write(piece)
 }
 
-function subscribeOften(socket: Socket, key: string, fieldsOf: (index: number) => object): void {
-  const frames = Array.from({ length: 16 }, (_, index) =>
+function subscribeOften(
+  socket: Socket,
+  key: string,
+  count: number,
+  fieldsOf: (index: number) => object,
+): void {
+  const frames = Array.from({ length: count }, (_, index) =>
     frame({ type: 'subscribe', id: `${index}`, sid: `s${index}`, ...fieldsOf(index) }),
   )
   sendAll(socket, upgrade('/v1/ws', key), ...frames)
@@ -111,7 +116,7 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
   'subscribes without credit': {
     pool: 'backlogs',
     run: (socket, key, round) =>
-      subscribeOften(socket, key, (index) => ({
+      subscribeOften(socket, key, 16, (index) => ({
         topic: 'deep',
         from: String(offsetOf(round + index)),
         credit: { records: 0, bytes: 0 },
@@ -120,6 +125,19 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
   'follows many partitions': {
     pool: 'readers',
     run: (socket, key) =>
-      subscribeOften(socket, key, () => ({ topic: 'wide', credit: { records: 1, bytes: 1 } })),
+      subscribeOften(socket, key, 16, () => ({ topic: 'wide', credit: { records: 1, bytes: 1 } })),
+  },
+  'watches the cluster many times': {
+    pool: 'readers',
+    run: (socket, key) => subscribeOften(socket, key, 64, () => ({ type: 'watch', feed: 'cluster' })),
+  },
+  'waits for jobs in many subscriptions': {
+    pool: 'readers',
+    run: (socket, key) =>
+      subscribeOften(socket, key, 64, (index) => ({
+        topic: 'jobs',
+        group: { name: `workers-${index}`, mode: 'queue' },
+        credit: { records: 1, bytes: 1 },
+      })),
   },
 }

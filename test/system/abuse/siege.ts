@@ -11,6 +11,7 @@ import { DEEP, WIDE_PARTITIONS, type Attack } from './attacks.ts'
 const RETURN_MS = 2_000
 /** An attacker checks this often whether its connection was reset. */
 const CHECK_MS = 500
+const PATIENCE_MS = 60_000
 const HOSTILE_KEYS = 3
 const HOSTILE_ADDRESSES = 8
 /** Only Linux has more than one loopback address without setup. */
@@ -45,11 +46,18 @@ export class Siege {
     const { url } = cluster.broker('1')
     await createTopic(url, 'orders')
     await createTopic(url, 'deep')
+    await createTopic(url, 'jobs')
     await createTopic(url, 'wide', { partitions: WIDE_PARTITIONS })
     for (let sent = 0; sent < DEEP.recordCount; sent++)
       assert.equal((await produce(url, 'deep', 'x'.repeat(DEEP.recordBytes))).status, 201)
     const keys: string[] = []
-    const hostile = Array.from({ length: HOSTILE_KEYS }, () => ['produce:wide', 'read:wide', 'read:deep'])
+    const hostile = Array.from({ length: HOSTILE_KEYS }, () => [
+      'produce:wide',
+      'read:wide',
+      'read:deep',
+      'read:jobs',
+      'join:*',
+    ])
     for (const grants of [['admin'], ['produce:orders', 'read:orders'], ...hostile]) {
       const headers = keys[0] === undefined ? {} : bearer(keys[0])
       keys.push(
@@ -102,7 +110,11 @@ export class Siege {
     const { admin, modest } = this.#keys
     const expect = async (status: number, key: string | undefined, path: string, init: RequestInit = {}) => {
       const headers = { ...(key !== undefined && bearer(key)), connection: 'close' }
-      const response = await fetch(this.#url + path, { ...init, headers })
+      const response = await fetch(this.#url + path, {
+        ...init,
+        headers,
+        signal: AbortSignal.timeout(PATIENCE_MS),
+      })
       const text = await response.text()
       assert.ok(response.status === status && !text.includes('"problem"'), `${path}: ${text.slice(0, 300)}`)
     }

@@ -1,4 +1,5 @@
 import { SMALL_COST } from '../../../limits/meter.ts'
+import type { Claim } from '../../../limits/pool.ts'
 import type { Timers } from '../../../time/clock.ts'
 import type { GroupRef } from '../../../types/consumer-groups.ts'
 import type { GroupMode } from '../../../types/group-settings.ts'
@@ -16,6 +17,8 @@ import { QueueConsumer } from './queue-consumer.ts'
 
 /** While this many acks wait for the coordinator, the client gets no new records. */
 const PENDING_ACKS_MAX = 2_000
+/** A subscription with its waiting fetch takes as much memory as this many readers of a partition. */
+const READER_PLACES = 3
 
 export interface GroupRequest {
   readonly name: string
@@ -59,6 +62,7 @@ export class GroupSubscription implements LeaseHolder {
   readonly #options: GroupSubscriptionOptions
   readonly #outbox: Outbox
   readonly #pendingAcks = new Set<Promise<Acked>>()
+  #places: Claim | undefined
   #consumer: Consumer | undefined
   #mode: GroupMode | undefined
   #joining: Promise<void> | undefined
@@ -82,9 +86,10 @@ export class GroupSubscription implements LeaseHolder {
     return this.#ending !== undefined
   }
 
-  /** Joins the group. `onJoined` runs before the first event or record. Errors: those of `ConsumerGroups.join`. */
+  /** Joins the group. `onJoined` runs before the first event or record. Errors: 'overloaded', and those of `ConsumerGroups.join`. */
   async start(target: GroupTarget, onJoined?: (member: string | undefined) => void): Promise<void> {
     if (this.#ending !== undefined) return
+    this.#places = this.#options.connection.account.take('readers', READER_PLACES)
     const context = this.#contextOf(target.group)
     const consumer: Consumer =
       target.mode === 'queue'
@@ -140,6 +145,7 @@ export class GroupSubscription implements LeaseHolder {
     const { pings } = this.#options
     this.#mode = undefined
     this.stop()
+    this.#places?.release()
     pings.unwatch(this)
     pings.cancelReceipts(this.#outbox)
     await Promise.allSettled([this.#joining, ...this.#pendingAcks])

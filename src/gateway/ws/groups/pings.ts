@@ -42,12 +42,15 @@ export class Pings {
     return this.#timers.nowMs() - this.#heardAtMs
   }
 
-  /** Pings now, and from then on often enough for the holder's lease. Call it again when the lease changes. */
+  /** Pings often enough for the holder's lease. Call it again when the lease changes, which a heartbeat then reports. */
   watch(holder: LeaseHolder): void {
     // Without holders there were no pings, so the client had no reason to send anything.
     if (this.#holders.size === 0) this.#heardAtMs = this.#timers.nowMs()
+    const isCovered = this.#holders.size > 0 && this.#ticker.intervalMs <= holder.leaseMs / PINGS_PER_LEASE
+    // A heartbeat lists all subscriptions, so one for each new subscription would take quadratic time.
+    const isDue = this.#holders.has(holder) || !isCovered
     this.#holders.add(holder)
-    this.#ticker.runNow()
+    if (isDue) this.#ticker.runNow()
   }
 
   unwatch(holder: LeaseHolder): void {

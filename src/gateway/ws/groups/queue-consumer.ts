@@ -134,11 +134,13 @@ export class QueueConsumer implements Consumer {
 
   async #deliver({ delivery, records, leaseMs, isIsolated }: Fetched): Promise<void> {
     if (delivery === undefined) return
-    const { timers } = this.#context
+    const { timers, account } = this.#context
     const expiresAtMs = timers.nowMs() + leaseMs
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
     this.#meanRecordBytes = bytes / records.length
-    await READER_SCHEDULER.enter(bytes, this.#context.account.turn)
+    account.hold(records, bytes)
+    await READER_SCHEDULER.enter(bytes, account.turn)
+    account.drop(records)
     if (!this.#outbox.isOpen || !this.#isClientAlive()) {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return
