@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 
 import { UNKNOWN_CALLER } from '../access/principal.ts'
 import type { Pool } from '../limits/pool.ts'
-import { requestClass } from '../listener/http-server.ts'
+import { bufferEncryptedInput, requestClass } from '../listener/http-server.ts'
 import { Listener } from '../listener/listener.ts'
 import { UsageTable } from '../limits/usage.ts'
 import { SYSTEM_CLOCK } from '../time/clock.ts'
@@ -149,6 +149,7 @@ export class Gateway {
     Object.assign(server, { httpAllowHalfOpen: true })
     server.maxHeadersCount = REQUEST_HEADERS_MAX
     server.maxRequestsPerSocket = 0
+    bufferEncryptedInput(server)
     server.on('request', (request, response) => this.#take(request, response, false))
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
     // Other expectations may be ignored (RFC 9110, 10.1.1).

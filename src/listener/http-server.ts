@@ -55,6 +55,18 @@ export function requestClass(
   }
 }
 
+/**
+ * Node pauses its parser while a client that pipelines does not read. TLS still delivers the rest of its read, which the parser
+ * then drops with an error. A `data` listener makes Node pass the bytes through the socket's buffer instead.
+ */
+export function bufferEncryptedInput(server: Server): void {
+  server.on('connection', (socket: Socket) => {
+    if ('encrypted' in socket) socket.on('data', ignore).off('data', ignore)
+  })
+}
+
+function ignore(): void {}
+
 const BAD_REQUEST = 'HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'
 
 /**

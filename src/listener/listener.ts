@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { Pool, type Claim } from '../limits/pool.ts'
 import { plainAddress, strangerAt } from '../types/holder.ts'
 import { invariant } from '../types/invariant.ts'
-import { rawSocketOf } from './raw-socket.ts'
+import { disconnect, rawSocketOf } from './raw-socket.ts'
 import { ReadPace } from './read-pace.ts'
 import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
 
@@ -64,7 +64,9 @@ export class Listener {
   }
 
   #serve(socket: Socket, http = this.#options.http): void {
-    this.#pace.serve(socket, this.placeOf(socket), http)
+    const place = this.placeOf(socket)
+    place.unpin(() => disconnect(socket))
+    this.#pace.serve(socket, place, http)
   }
 
   /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */

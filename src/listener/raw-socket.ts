@@ -13,6 +13,7 @@ export function rawSocketOf(socket: Socket): Socket {
  * megabytes of unsent data for minutes, while the client returns for more.
  */
 export function disconnect(socket: Socket): void {
-  if (socket.writableLength > 0 && !socket.destroyed) rawSocketOf(socket).resetAndDestroy()
+  // `resetAndDestroy` sets this flag too. But it closes the TCP socket first, and the TLS socket then frees a parser that still runs.
+  if (socket.writableLength > 0) Object.assign(rawSocketOf(socket), { resetAndClosing: true })
   socket.destroy()
 }

@@ -5,7 +5,7 @@ import type { Claim } from '../limits/pool.ts'
 import type { Holder } from '../types/holder.ts'
 
 /** What Node's HTTP parser spends on a few bytes, in units of about two microseconds. */
-export const PARSER_WORK = { smallChunk: 1, pipelinedRequest: 8 } as const
+export const PARSER_WORK = { smallChunk: 1, manyHeaders: 2, pipelinedRequest: 8 } as const
 /** Each iteration of the event loop pays off this much of a group's debt. */
 const WORK_PER_ITERATION = 512
 /** A caller that adds to a larger debt has to wait. */
@@ -13,7 +13,7 @@ const CALLER_DEBT_MAX = 8_192
 /** Beyond this, the whole group waits, because it can have any number of callers. */
 const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
 const DEBTORS_MAX = 10_000
-const USUAL_LINES_MAX = 100
+const USUAL_LINES_MAX = 256
 /** One socket read takes the memory of this many idle connections. */
 const BUFFER_PLACES = 6
 const WAITING_CHECK_MS = 1_000
@@ -25,6 +25,15 @@ interface Debt {
   readonly waiting: FairQueue<() => void>
   /** How many connections continue next. Their cost is unknown until they are read, so it starts at one and doubles. */
   window: number
+}
+
+interface Connection {
+  readonly place: Claim
+  /**
+   * The holder of the place as of the latest pause. A request can change the holder in the middle of a read. Charging the new
+   * one would leave the other connections of the old one unpaused, and each could do the same.
+   */
+  payer: Holder
 }
 
 const paceOf = new WeakMap<Socket, ReadPace>()
@@ -51,7 +60,7 @@ export function afterReading(socket: Socket, call: () => void): void {
  * timer, and one socket read can hold 10,000 chunks or 2,000 requests. A thousand such reads would block the broker for 20 s.
  */
 export class ReadPace {
-  readonly #places = new Map<Socket, Claim>()
+  readonly #connections = new Map<Socket, Connection>()
   readonly #debts = new Map<string, Debt>()
   /** For each connection that waits, the function that lets it continue. */
   readonly #turns = new Map<Socket, () => void>()
@@ -59,10 +68,12 @@ export class ReadPace {
   /** Passes a new connection to an HTTP server, when its caller may be read. */
   serve(socket: Socket, place: Claim, http: Server): void {
     paceOf.set(socket, this)
-    this.#places.set(socket, place)
-    socket.once('close', () => this.#places.delete(socket))
+    const connection = { place, payer: place.holder }
+    this.#connections.set(socket, connection)
+    socket.once('close', () => this.#connections.delete(socket))
     const start = (): void => {
       http.emit('connection', socket)
+      chargeHeaders(socket)
       socket.resume()
     }
     const debt = this.#debtOf(place.holder)
@@ -72,7 +83,7 @@ export class ReadPace {
       socket.pause().unshift(first)
       if (!isUsual(first)) return void (place.take(BUFFER_PLACES) || socket.destroy())
       this.#turns.get(socket)?.()
-      process.nextTick(() => this.#pauseIfOwing(socket, place.holder))
+      process.nextTick(() => this.#pauseIfOwing(socket, (connection.payer = place.holder)))
     }
     const onError = (): void => void socket.destroy()
     socket.once('data', inspect).on('error', onError).resume()
@@ -88,20 +99,26 @@ export class ReadPace {
   }
 
   forget(socket: Socket): void {
-    this.#places.delete(socket)
+    this.#connections.delete(socket)
     this.#turns.get(socket)?.()
+    // The HTTP server starts reading at this event, and will no longer listen when the stream emits it.
+    socket.emit('resume')
   }
 
   charge(socket: Socket, work: number): void {
-    const holder = this.#places.get(socket)?.holder
-    if (holder === undefined || holder.isAdmin) return
-    const debt = this.#debts.get(holder.group) ?? this.#open(holder.group)
+    const own = this.#connections.get(socket)
+    if (own === undefined || own.place.holder.isAdmin) return
+    const { group, caller } = own.payer
+    const debt = this.#debts.get(group) ?? this.#open(group)
     debt.work += work
     if (debt.work <= CALLER_DEBT_MAX || this.isWaiting(socket)) return
     debt.window = 1
     if (debt.debtors.size === DEBTORS_MAX) debt.debtors.clear()
-    debt.debtors.add(holder.caller)
-    for (const [other, place] of this.#places) this.#pauseIfOwing(other, place.holder)
+    debt.debtors.add(caller)
+    for (const [other, connection] of this.#connections) {
+      if (connection !== own) connection.payer = connection.place.holder
+      this.#pauseIfOwing(other, connection.payer)
+    }
   }
 
   /** Lets all connections continue, so that their server can close them. */
@@ -134,7 +151,7 @@ export class ReadPace {
   /** Node pauses and resumes the socket too, for backpressure. Its wish takes effect when the turn has come. */
   #pauseIfOwing(socket: Socket, holder: Holder): void {
     const debt = this.#debtOf(holder)
-    if (debt === undefined || this.isWaiting(socket) || !this.#places.has(socket)) return
+    if (debt === undefined || this.isWaiting(socket) || !this.#connections.has(socket)) return
     let isWanted = !socket.isPaused()
     const pauseAgain = (): void => {
       isWanted = true
@@ -144,7 +161,8 @@ export class ReadPace {
     socket.pause().on('resume', pauseAgain)
     this.#wait(socket, holder, debt, () => {
       socket.off('resume', pauseAgain)
-      if (isWanted) socket.resume()
+      // Node has paused the parser until the client reads, and data would trip an assertion. It resumes the socket itself.
+      if (isWanted && (socket as { _paused?: boolean })._paused !== true) socket.resume()
     })
   }
 
@@ -158,6 +176,28 @@ export class ReadPace {
     debt.waiting.add(caller, turn)
     this.#turns.set(socket, turn)
     socket.once('close', turn)
+  }
+}
+
+type Parser = Record<number, (...lines: unknown[]) => unknown> & {
+  readonly constructor: { readonly kOnHeaders?: number }
+  readonly socket: Socket
+}
+const chargingParsers = new WeakSet<Parser>()
+
+/**
+ * No public event reports headers that never end, and one read can hold 16,000. The parser passes them on in groups of 32 to a
+ * private callback, which this observes. Node reuses its parsers.
+ */
+function chargeHeaders(socket: Socket): void {
+  const { parser } = socket as { parser?: Parser | null }
+  const index = parser?.constructor.kOnHeaders
+  if (!parser || index === undefined || chargingParsers.has(parser)) return
+  chargingParsers.add(parser)
+  const onHeaders = parser[index]!
+  parser[index] = (...lines) => {
+    chargeParser(parser.socket, PARSER_WORK.manyHeaders)
+    return onHeaders.apply(parser, lines)
   }
 }
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { connect as connectPlain } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
@@ -70,25 +69,75 @@ const step = fc.oneof(
   fc.tuple(request, fc.nat(80)).map(([text, length]) => text.slice(0, length)),
   fc.constantFrom('\r\n', '\x16\x03\x01', '\x81\x80\0\0\0\0', '\x88\x80\0\0\0\0'),
 )
-const conversation = fc.record({
-  port: fc.constantFrom('plain', 'plain', 'tls', 'refused', 'internal', 'management'),
-  steps: fc.array(step, { minLength: 2, maxLength: 8 }),
-  ending: fc.constantFrom('end', 'destroy', 'resetAndDestroy'),
-})
+/** A stream leaves a body unread, and would notice only at its next heartbeat that the client has gone. */
+const readLine = line.filter((first) => !first.endsWith('/stream'))
+const chunked = fc
+  .tuple(readLine, fc.constantFrom(100, 9_000, 30_000), fc.constantFrom('', '0\r\n\r\n'))
+  .map(
+    ([first, count, end]) =>
+      `${first} HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n${'1\r\nx\r\n'.repeat(count)}${end}`,
+  )
+/** Large enough to reach the limits that pause or end a connection in the middle of a read. */
+const floodStep = fc.oneof(
+  step,
+  chunked,
+  fc
+    .tuple(line, fc.constantFrom(40, 600, 1_100))
+    .map(([first, count]) => `${first} HTTP/1.1\r\nHost: localhost\r\n\r\n`.repeat(count)),
+  fc.constant(`GET / HTTP/1.1\r\n${'a:\r\n'.repeat(20_000)}`),
+)
+
+function conversationOf(each: fc.Arbitrary<string | number>) {
+  return fc.record({
+    steps: fc.array(each, { minLength: 2, maxLength: 8 }),
+    isReading: fc.boolean(),
+    ending: fc.constantFrom('end', 'destroy', 'resetAndDestroy'),
+  })
+}
+type Conversation = ReturnType<typeof conversationOf> extends fc.Arbitrary<infer Value> ? Value : never
+
+export const connectionTarget = targetOf(
+  'sequences of odd requests on one connection',
+  1_500,
+  fc.tuple(conversationOf(step)),
+)
+export const floodTarget = targetOf(
+  'floods of odd requests on several connections',
+  100,
+  fc.array(conversationOf(floodStep), { minLength: 1, maxLength: 5 }),
+)
+
+/** `ca` is set for TLS. */
+async function converse(port: number, ca: string | undefined, { steps, isReading, ending }: Conversation) {
+  const host = '127.0.0.1'
+  const raw = connectPlain({ host, port, noDelay: true }).on('error', () => {})
+  const socket = ca === undefined ? raw : connectTls({ socket: raw, host, ca }).on('error', () => {})
+  await new Promise((resolve) =>
+    socket.once(ca === undefined ? 'connect' : 'secureConnect', resolve).once('close', resolve),
+  )
+  if (isReading) socket.resume()
+  for (const each of [...steps, 4])
+    if (typeof each === 'string') socket.write(each, 'latin1')
+    else for (let turn = 0; turn < each; turn++) await nextTurn()
+  if (ending === 'end') socket.end()
+  else if (!raw.destroyed) raw[ending]()
+  for (let turn = 0; turn < 4; turn++) await nextTurn()
+  socket.destroy()
+}
 
 /** An exception in Node's HTTP server would end the process of this test, as it would end a broker. */
-export const connectionTarget: FuzzTarget = {
-  name: 'sequences of odd requests on one connection',
-  boundedCases: 1_500,
-  async run({ cases, seed, scope }) {
+function targetOf(
+  name: string,
+  boundedCases: number,
+  conversations: fc.Arbitrary<Conversation[]>,
+): FuzzTarget {
+  const run: FuzzTarget['run'] = async ({ cases, seed, scope }) => {
     const t = asTestContext(scope)
     const { certFile, keyFile, ca } = new TestCertificates(tempDir(t))
     const certificates = loadCertificates('public', { certFile, keyFile, clientCaFile: undefined })
     const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake() {} }
-    const [plain, secure] = [
-      await openWithTopic(t, { lingerMs: 50 }),
-      await openWithTopic(t, { lingerMs: 50, tls }),
-    ]
+    const limits = { lingerMs: 50, connectionsMax: 5 }
+    const [plain, secure] = [await openWithTopic(t, limits), await openWithTopic(t, { ...limits, tls })]
     const { transport } = await startBroker(t, 1)
     const management = new ManagementServer({
       health: () => plain.ports.cluster.health(),
@@ -109,23 +158,15 @@ export const connectionTarget: FuzzTarget = {
       ...transport.pools,
       management.connections,
     ]
-    const held = () => pools.filter(({ used }) => used > 0).map(({ name }) => name)
-    const property = fc.asyncProperty(conversation, async ({ port, steps, ending }) => {
-      const raw = connectPlain({ host: '127.0.0.1', port: ports[port], noDelay: true }).on('error', () => {})
-      const socket =
-        port === 'tls' ? connectTls({ socket: raw, host: '127.0.0.1', ca }).on('error', () => {}) : raw
-      await once(socket.resume(), port === 'tls' ? 'secureConnect' : 'connect')
-      for (const each of [...steps, 4])
-        if (typeof each === 'string') socket.write(each, 'latin1')
-        else for (let turn = 0; turn < each; turn++) await nextTurn()
-      if (ending === 'end') socket.end()
-      else if (!raw.destroyed) raw[ending]()
-      for (let turn = 0; turn < 4; turn++) await nextTurn()
-      socket.destroy()
-      await eventually(() => assert.deepEqual(held(), []), { timeoutMs: 10_000 })
+    const held = () => pools.filter(({ used }) => used > 0).map((pool) => pool.name)
+    const anyPort = fc.constantFrom('plain', 'plain', 'tls', 'tls', 'refused', 'internal', 'management')
+    const property = fc.asyncProperty(anyPort, conversations, async (port, all) => {
+      await Promise.all(all.map((each) => converse(ports[port], port === 'tls' ? ca : undefined, each)))
+      await eventually(() => assert.deepEqual(held(), []), { timeoutMs: 60_000 })
       assert.deepEqual([...plain.logged, ...secure.logged], [])
     })
     await fc.assert(property, { numRuns: cases, seed, endOnFailure: true })
     await plain.api.get('/livez').expect(200)
-  },
+  }
+  return { name, boundedCases, run }
 }

@@ -1,6 +1,6 @@
 import { browserCredentialsTarget } from './browser-credentials-target.ts'
 import { accessTarget } from './access-target.ts'
-import { connectionTarget } from './connection-target.ts'
+import { connectionTarget, floodTarget } from './connection-target.ts'
 import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import { observerTarget } from './observer-target.ts'
@@ -22,6 +22,7 @@ export const TARGETS: readonly FuzzTarget[] = [
   produceTarget,
   rawHttpTarget,
   connectionTarget,
+  floodTarget,
   webSocketTarget,
   sessionTarget,
   groupTarget,

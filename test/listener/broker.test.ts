@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { after, before, test } from 'node:test'
 import { connect } from 'node:tls'
 import { promisify } from 'node:util'
@@ -137,6 +138,20 @@ test('a stream that fails for an HTTP/1.0 client ends with a reset, and the brok
   await tlsCall(`${broker.url}/v1/topics/deleted`, { ca, method: 'DELETE' })
   assert.match(String(await reset), /ECONNRESET/)
   assert.equal((await produce('live', 'third')).status, 201)
+})
+
+test('a client that pipelines and reads late gets every response', async () => {
+  await produce('pipelined', 'x'.repeat(30_000))
+  const get = `GET /v1/topics/pipelined/records?from=earliest HTTP/1.1\r\nHost: localhost\r\nX: ${'x'.repeat(500)}\r\n\r\n`
+  const socket = connect({ host: '127.0.0.1', port: broker.publicPort, ca })
+  socket.end(get.repeat(400))
+  assert.equal((await text(socket)).split('HTTP/1.1 200').length - 1, 400)
+})
+
+test('a pipeline that is too long ends its connection in the middle of a read, and the broker survives', async () => {
+  const { socket } = send('GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(1_100))
+  await new Promise((resolve) => socket.once('close', resolve))
+  assert.equal((await produce('live', 'fourth')).status, 201)
 })
 
 test('no public operation exists on the internal or the management port, and no internal one on the public port', async () => {

@@ -8,6 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { loadCertificates } from '../../src/listener/certificates.ts'
 import { requestClass } from '../../src/listener/http-server.ts'
 import { Listener } from '../../src/listener/listener.ts'
+import { disconnect } from '../../src/listener/raw-socket.ts'
 import { afterReading } from '../../src/listener/read-pace.ts'
 import { eventually } from '../support/eventually.ts'
 import { upTo } from '../support/lists.ts'
@@ -38,7 +39,8 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
   const files = new TestCertificates(tempDir(t))
   const certificates = loadCertificates('public', { certFile: files.certFile, keyFile: files.keyFile })
   const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} }
-  const http = createServer({ IncomingMessage: requestClass(() => false, CountingRequest) }, handle)
+  const options = { IncomingMessage: requestClass(() => true, CountingRequest), maxHeaderSize: 32 * 1024 }
+  const http = createServer(options, handle)
   const served: Socket[] = []
   http.on('connection', (socket) => served.push(socket))
   const listener = new Listener({
@@ -61,15 +63,16 @@ async function open(t: TestContext, { handle = sendLength, isEncrypted = false }
     clients.push(isEncrypted ? connectTls({ ...address, ca: files.ca }) : connect(address))
     return clients.at(-1)!.on('error', () => {})
   }
+  const hasStarted = () => served.some(({ bytesRead }) => bytesRead > 0)
   /** All clients send at once, when the server has their connections. Resolves when it has read the first. */
-  const flood = async (): Promise<Socket[]> => {
+  const flood = async (bytes = TINY_CHUNKS): Promise<Socket[]> => {
     const sockets = upTo(CLIENTS).map(dial)
     await eventually(() => assert.equal(served.length, CLIENTS))
-    for (const socket of sockets) socket.write(TINY_CHUNKS)
-    while (chunks.count === 0) await new Promise(setImmediate)
+    for (const socket of sockets) socket.write(bytes)
+    while (!hasStarted()) await new Promise(setImmediate)
     return sockets
   }
-  return { listener, chunks, served, dial, flood }
+  return { listener, http, chunks, served, dial, flood }
 }
 
 const answerOf = async (socket: Socket): Promise<string> => String((await once(socket, 'data'))[0])
@@ -111,3 +114,53 @@ test('a timeout is judged only after the connection has had its turn', async (t)
   await new Promise<void>((resolve) => afterReading(waiting, resolve))
   assert.ok(waiting.bytesRead > 0)
 })
+
+test('a request that names another caller does not free the connections that have not been read', async (t) => {
+  const { listener, chunks, flood } = await open(t, {
+    handle(request, response) {
+      listener.placeOf(request.socket).moveTo({ group: 'key:a', caller: '', isAdmin: false })
+      sendLength(request, response)
+    },
+  })
+  await Promise.all((await flood()).map(answerOf))
+  assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+})
+
+test('headers that never end are paced', async (t) => {
+  const { served, dial } = await open(t)
+  const clients = upTo(40).map(dial)
+  await eventually(() => assert.equal(served.length, clients.length))
+  for (const client of clients) client.write(`GET / HTTP/1.1\r\n${'a:\r\n'.repeat(15_000)}`)
+  const readCount = () => served.filter(({ bytesRead }) => bytesRead > 0).length
+  while (readCount() === 0) await new Promise(setImmediate)
+  assert.ok(readCount() < clients.length / 2, `${readCount()} in one iteration`)
+  await eventually(() => assert.equal(readCount(), clients.length))
+})
+
+test('a connection that is upgraded while it waits is read afterwards', async (t) => {
+  const { http, dial } = await open(t, { handle: (_request, response) => void response.end() })
+  http.on('upgrade', (_request, socket) => socket.once('data', (data) => socket.end(data)).write('upgraded'))
+  const client = dial()
+  const [head, body] = TINY_CHUNKS.split(/(?<=chunked\r\n\r\n)/)
+  client.write(head!)
+  await answerOf(client)
+  client.write(`${body}GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n`)
+  assert.equal(await answerOf(client), 'upgraded')
+  client.write('again')
+  assert.equal(await answerOf(client), 'again')
+})
+
+for (const isEncrypted of [false, true])
+  test(`a client that has stopped reading is reset${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+    const { served, dial } = await open(t, {
+      isEncrypted,
+      handle: (_request, response) => void response.end(Buffer.alloc(32 * 2 ** 20)),
+    })
+    const client = dial().pause()
+    client.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
+    await eventually(() => assert.ok(served[0]!.writableLength > 0))
+    disconnect(served[0]!)
+    await once(served[0]!, 'close')
+    // After a normal close, the first write would succeed.
+    assert.ok(await new Promise((resolve) => client.write('x', resolve)))
+  })

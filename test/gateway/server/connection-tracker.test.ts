@@ -10,16 +10,15 @@ import { anyPlace } from '../support/accounts.ts'
 const STALL_MS = 60_000
 const SWEEP_MS = 1_000
 
-test('a stalled response is reset, and a process pause restarts its timeout', (t) => {
+test('a stalled response is closed, and a process pause restarts its timeout', (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
   const watch = new ConnectionTracker(STALL_MS, createPools(DEFAULT_GATEWAY_OPTIONS), anyPlace)
-  let isReset = false
+  let isDestroyed = false
   const socket = Object.assign(new EventEmitter(), {
     bytesWritten: 100,
     writableLength: 100,
-    resetAndDestroy: () => (isReset = true),
-    destroy() {},
+    destroy: () => (isDestroyed = true),
   })
   const response = new EventEmitter() as AccountedResponse
   watch.begin({ socket, chargeTo() {} } as unknown as AccountedRequest, response)
@@ -33,7 +32,7 @@ test('a stalled response is reset, and a process pause restarts its timeout', (t
   nowMs += 2 * STALL_MS
   watch.sweep()
   pass(STALL_MS - SWEEP_MS)
-  assert.equal(isReset, false)
+  assert.equal(isDestroyed, false)
   pass(SWEEP_MS)
-  assert.equal(isReset, true)
+  assert.equal(isDestroyed, true)
 })
