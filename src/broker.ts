@@ -207,7 +207,7 @@ class Broker implements RunningBroker {
       log: logger,
     })
     this.#monitors = [
-      monitorPools(() => this.#pools(transport), { metrics, logger, clock: SYSTEM_CLOCK }),
+      monitorPools(() => this.#pools(transport), { ...engine, metrics }),
       monitorController(this.#composition),
     ]
     describeSecretMetrics(metrics, secrets)

@@ -122,7 +122,7 @@ function Notes({
         </p>
       )}
       {disk === 'full' && (
-        <p class="note trouble">Its disk is nearly full. Add space, or delete or trim topics.</p>
+        <p class="note trouble">Its disk is nearly full. Add space, or lower the retention of a topic.</p>
       )}
       {disk === 'stalled' && (
         <p class="note trouble">Its disk does not complete writes. Check the disk and its mount.</p>

@@ -103,6 +103,7 @@ function differenceOf({ value: pattern }: Rule, values: readonly Scalar[]): stri
 function missingHint(claim: string, { claims }: Statement, paths: readonly string[][]): string {
   if (claim === 'groups' && (claimAt(claims, '/_claim_names/groups') ?? claims['hasgroups']) !== undefined)
     return 'You are in more groups than the issuer puts into a JWT. Let it send only the groups of this application, or use roles.'
+  if (claim === 'sub') return 'For a JWT without `sub`, name the claim that is its subject.'
   // `roles` may mean `/realm_access/roles` or `https://example.org/roles`, and `a.b` may mean `/a/b`.
   const wordsOf = (name: string) => name.split(/~1|[/.:]/).filter((word) => word !== '')
   const [names, words] = [paths.map(claimOf), wordsOf(claim)]

@@ -162,7 +162,7 @@ function silenceHint(url: string, cause: unknown): string {
     return 'Check that the broker runs and that its port is open, or choose another broker with --url.'
   return reasonOf(cause) === 'timed out'
     ? 'A process listens there, but it is paused or overloaded. Check it, or choose another broker with --url.'
-    : 'Start a cluster with `synod dev`, or choose another broker with --url or SYNOD_URL.'
+    : 'Start the broker (`synod dev` runs a local cluster), or choose another broker with --url or SYNOD_URL.'
 }
 
 function reasonOf(error: unknown): string {

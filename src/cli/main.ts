@@ -19,7 +19,7 @@ const COMMANDS: Readonly<
   dev: { summary: 'run a whole cluster on this machine', load: () => import('./commands/dev.ts') },
   serve: { summary: 'run one broker in this process', load: () => import('./commands/serve.ts') },
   topic: {
-    summary: 'list, create, show, trim, export, import and delete topics',
+    summary: 'list, create, show, change, trim, export, import and delete topics',
     load: async () => (await lightCommands()).topic,
   },
   group: { summary: 'inspect and manage consumer groups', load: async () => (await lightCommands()).group },

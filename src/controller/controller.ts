@@ -261,7 +261,7 @@ function throwIfRefused(outcome: MetadataOutcome): void {
         'topic-config-differs',
         `Topic '${outcome.topic.name}' exists with different settings (${describeDifferences(outcome.differences)}).`,
         {
-          hint: `Change it with PATCH /v1/topics/${outcome.topic.name}, or omit the settings that may differ.`,
+          hint: `Change it with PATCH /v1/topics/${outcome.topic.name} or \`synod topic set\`, or omit the settings that may differ.`,
           facts: { differences: outcome.differences },
         },
       )

@@ -176,11 +176,15 @@ export class Dispatcher {
 
     if (isProduce) parts.admission.check(meter.writer, Number(request.headers['content-length'] ?? 0))
     const { changeCount } = context.longRequests
-    const body = await this.#bodies.read(request, response, { kind: endpoint.body, meter, awaitsContinue })
+    // A client could send the headers early, and the body after its key was revoked.
+    const recheck = (): void => {
+      if (context.longRequests.changeCount !== changeCount) admitAgain(context)
+    }
+    const kind = endpoint.body
+    const body = await this.#bodies.read(request, response, { kind, meter, awaitsContinue, recheck })
     let leave: (() => void) | undefined
     try {
-      // A client could send the headers early, and the body after its key was revoked.
-      if (context.longRequests.changeCount !== changeCount) admitAgain(context)
+      recheck()
       if (isProduce) leave = parts.admission.enter(meter.writer, body.bytes.length)
       if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
       await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })

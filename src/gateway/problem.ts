@@ -158,7 +158,8 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
     'Use a new Idempotency-Key, such as a UUID, for each request. Reuse a key only for retries.',
   'not-enough-brokers': 'Lower replicationFactor, or add brokers. GET /v1/brokers lists the current ones.',
   'topic-full': 'Raise retentionBytes, set onFull to "trim", or trim records with `synod topic trim`.',
-  'disk-full': 'Free disk space, trim or delete topics, or add brokers. GET /v1/brokers shows the disks.',
+  'disk-full':
+    'Lower the retention of a topic, add disk space, or add brokers. GET /v1/brokers shows the disks.',
   'no-leader': 'Retry shortly. If the error persists, GET …/partitions/{p}/paxos shows the election.',
   'no-quorum': 'Bring the missing brokers back, then retry. See GET /v1/brokers or `synod doctor`.',
   'not-enough-in-sync': 'Retry, or lower minInSync. GET …/partitions/{p}/paxos shows which replicas lag.',

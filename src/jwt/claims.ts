@@ -22,7 +22,7 @@ export function readingOf(claims: Claims, issuer: JwtIssuer): Reading {
   if (audience !== undefined) return { audience, audienceClaim, subjectClaim }
   throw rejected(
     `is meant for another audience: its \`${claim}\` is ${quoted(named)}`,
-    named[0] === undefined
+    named[0] === undefined && audienceClaim === undefined
       ? 'Let the issuer add an audience. If it cannot, an administrator can name another claim, such as azp, in `audienceClaim`.'
       : `Request a JWT for this cluster. An administrator finds its \`audience\` with: synod issuer show ${issuer.name}`,
   )

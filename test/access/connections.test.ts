@@ -26,6 +26,19 @@ const CASES: Record<string, (t: TestContext, cluster: SecuredCluster) => Promise
     await open.assertEnded({ code: 'unauthenticated', status: 401, closeCode: 4501 })
   },
 
+  async 'a revocation frees a body that never ends'(t, cluster) {
+    const { id, key } = await cluster.createKey(GRANTS)
+    const { url } = cluster.broker('3')
+    const headers = { ...bearer(key), 'content-length': '900000' }
+    const upload = openHttp(t, `POST ${url}/v1/topics/unfinished/records`, headers)
+    await eventually(async () => {
+      const metrics = await fetch(`${url}/metrics`, { headers: bearer(cluster.admin.key) })
+      assert.match(await metrics.text(), /^synod_pool_used\{pool="bodies"\} 9\d{5}$/m)
+    })
+    await asAdmin(cluster, `DELETE /v1/keys/${id}`)
+    assert.equal(await upload.ended, 401)
+  },
+
   async 'a narrowed key ends the connections of its tokens'(t, cluster) {
     const { id, key } = await cluster.createKey(GRANTS)
     const open = await openEveryKind(t, cluster, 'narrowed', await tokenOf(cluster, key))

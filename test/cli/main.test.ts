@@ -83,7 +83,7 @@ describe('synod', () => {
     assert.equal(code, EXIT.unavailable)
     assert.match(
       err,
-      /^synod: No broker responds at http:\/\/127\.0\.0\.1:2: connection refused\.\nStart a cluster with/,
+      /^synod: No broker responds at http:\/\/127\.0\.0\.1:2: connection refused\.\nStart the broker/,
     )
   })
 })

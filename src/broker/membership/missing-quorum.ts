@@ -66,7 +66,7 @@ export function writeObstacle({
     !view.selfFull || [...view.peers.values()].some((peer) => peer.links.has(self) && !peer.full)
   return hasRoom
     ? undefined
-    : 'This broker cannot store records: its disk is nearly full, and it reaches no broker that has room. Free some space, or delete topics.'
+    : 'This broker cannot store records: its disk is nearly full, and it reaches no broker that has room. Free some space, or lower the retention of a topic.'
 }
 
 function unavailableReason(

@@ -1,3 +1,4 @@
+import { PauseDetector } from '../../time/pause-detector.ts'
 import { Ticker } from '../../time/ticker.ts'
 import type { ConditionName } from '../../types/events/health.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../types/ids.ts'
@@ -9,6 +10,8 @@ const INTERVAL_MS = 1_000
 const HOLD_MS = 3_000
 /** A disk that is slow now and then counts as slow throughout. */
 const SLOW_DISK_REPORTED_MS = 30_000
+/** After a shorter pause, the other brokers have hardly reacted. */
+const PAUSE_MS_MIN = 3_000
 const EXAMPLES_MAX = 3
 
 /** Turns what the failure detector and the replicas know into conditions: peers, links, disk, controller, partitions. */
@@ -17,6 +20,7 @@ export class HealthMonitor {
   readonly #ticker: Ticker
   /** An outage can be shorter than the interval. */
   readonly #onChange = () => this.#checkView()
+  readonly #pauses = new PauseDetector(INTERVAL_MS + PAUSE_MS_MIN)
   #peers: readonly BrokerId[] = []
 
   constructor(engine: Engine) {
@@ -35,7 +39,13 @@ export class HealthMonitor {
   }
 
   #check(): void {
-    const { conditions, heartbeats, router, registry, clock } = this.#engine
+    const { conditions, heartbeats, router, registry, clock, logger } = this.#engine
+    const overdueMs = this.#pauses.check(clock.nowMs())
+    if (overdueMs > 0)
+      logger.warn(
+        { pausedMs: Math.round(overdueMs + PAUSE_MS_MIN) },
+        'This process did not run for several seconds. Check for a CPU limit, swapping, or a suspended machine.',
+      )
     this.#checkView()
     conditions.set(
       'disk-slow',

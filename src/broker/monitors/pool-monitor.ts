@@ -1,17 +1,22 @@
 import type { Pool } from '../../limits/pool.ts'
-import type { Logger } from '../../observability/logger.ts'
+import type { Conditions } from '../../observability/conditions.ts'
 import type { Metrics, Sample } from '../../observability/metrics.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
+import { ANONYMOUS_GROUP, type Holder } from '../../types/holder.ts'
 
 const CHECK_MS = 1_000
-/** A pool that is full all day gets one line per minute. */
-const WARNING_MS = 60_000
+/** A pool counts as full for this long after a loss, so that callers who take turns cannot flood the log. */
+const FULL_MS = 60_000
 
 /** Reports the use of all pools as metrics, and names the caller that loses in a full one. */
 export function monitorPools(
   pools: () => readonly Pool[],
-  { metrics, logger, clock }: { readonly metrics: Metrics; readonly logger: Logger; readonly clock: Timers },
+  {
+    metrics,
+    conditions,
+    clock,
+  }: { readonly metrics: Metrics; readonly conditions: Conditions; readonly clock: Timers },
 ): Ticker {
   const family = (name: string, help: string, read: (pool: Pool) => number) =>
     metrics.labelled(name, help, ['pool'], async () =>
@@ -30,18 +35,24 @@ export function monitorPools(
     (pool) => pool.losses.refused,
   )
 
-  const warned = new Map<Pool, { readonly atMs: number; readonly lossCount: number }>()
+  const latest = new Map<Pool, { readonly atMs: number; readonly lossCount: number; readonly text: string }>()
   return new Ticker(clock, CHECK_MS, () => {
-    for (const pool of pools()) {
-      const { name, capacity, losses, latestLoser } = pool
-      const [nowMs, lossCount] = [clock.nowMs(), losses.evicted + losses.refused]
-      const before = warned.get(pool) ?? { atMs: -Infinity, lossCount: 0 }
-      if (lossCount === before.lossCount || nowMs - before.atMs < WARNING_MS) continue
-      warned.set(pool, { atMs: nowMs, lossCount })
-      logger.warn(
-        { pool: name, capacity, losses: lossCount - before.lossCount, ...latestLoser, isAdmin: undefined },
-        `A caller has used up its share of the pool '${name}', and its work is rejected or ended. Limit that caller, or give the broker more memory.`,
-      )
-    }
+    const nowMs = clock.nowMs()
+    const texts = pools().flatMap((pool) => {
+      const { name, losses, latestLoser } = pool
+      const [before, lossCount] = [latest.get(pool), losses.evicted + losses.refused]
+      if (before !== undefined && nowMs - before.atMs < FULL_MS) return before.text
+      if (latestLoser === undefined || lossCount === before?.lossCount) return []
+      const text = `${nameOf(latestLoser)} has used up its share of the pool '${name}', and its work is rejected or ended.`
+      latest.set(pool, { atMs: nowMs, lossCount, text })
+      return text
+    })
+    conditions.set('pool-full', texts.length === 0 ? undefined : texts.join(' '))
   })
+}
+
+/** A token's subject can be any text, so it is quoted. */
+function nameOf({ group, caller }: Holder): string {
+  if (group === ANONYMOUS_GROUP) return `An anonymous caller (${caller})`
+  return `The caller ${JSON.stringify(caller.slice(0, 100))} of ${group.replace(':', ' ')}`
 }

@@ -1,9 +1,9 @@
 import { InvalidArgumentError, Option } from 'commander'
 import { GRANT, GRANT_HINT } from '../../access/grants.ts'
 import type { Limits } from '../../access/principal.ts'
+import { sizeOf } from '../commands/client-options.ts'
 
 const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-const UNITS_BYTES: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
 const LIMIT_NAMES = Object.keys({
   requestsPerSecond: true,
   produceBytesPerSecond: true,
@@ -42,10 +42,11 @@ export function limitOption(): Option {
   const description = 'a limit, such as produceBytesPerSecond=1MiB or streams=none; can be repeated'
   return new Option('--limit <name=value>', description).argParser(
     (text, before: LimitChanges | undefined) => {
-      const [, name = '', count, unit = ''] = /^(\w+)=(?:none|([1-9]\d{0,14})([KMG]iB)?)$/.exec(text) ?? []
-      if (!LIMIT_NAMES.includes(name))
+      const [, name = '', value = ''] = /^(\w+)=(.*)$/.exec(text) ?? []
+      const limit = value === 'none' ? null : sizeOf(value)
+      if (!LIMIT_NAMES.includes(name) || limit === undefined)
         throw new InvalidArgumentError(`Use NAME=NUMBER or NAME=none, with one of ${LIMIT_NAMES.join(', ')}.`)
-      return { ...before, [name]: count === undefined ? null : Number(count) * (UNITS_BYTES[unit] ?? 1) }
+      return { ...before, [name]: limit }
     },
   )
 }

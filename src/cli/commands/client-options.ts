@@ -44,7 +44,20 @@ export function retrySecondsOption(): Option {
     .default(30)
 }
 
-/** Parses `name=value`. Integers, booleans and null are converted; any other value is a string. */
+const UNITS_BYTES: Readonly<Record<string, number>> = {
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  TiB: 2 ** 40,
+}
+
+/** '2KiB' -> 2_048. Undefined unless the text is a positive integer with an optional unit. */
+export function sizeOf(text: string): number | undefined {
+  const [, count, unit = ''] = /^([1-9]\d{0,14})([KMGT]iB)?$/.exec(text) ?? []
+  return count === undefined ? undefined : Number(count) * (UNITS_BYTES[unit] ?? 1)
+}
+
+/** Parses `name=value`. Integers, sizes such as 20MiB, booleans and null are converted; any other value is a string. */
 export function setting(
   text: string,
   before: Readonly<Record<string, unknown>> = {},
@@ -54,6 +67,8 @@ export function setting(
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
   return {
     ...before,
-    [name]: /^(true|false|null|-?\d+)$/.test(value) ? (JSON.parse(value) as unknown) : value,
+    [name]: /^(true|false|null|-?\d+)$/.test(value)
+      ? (JSON.parse(value) as unknown)
+      : (sizeOf(value) ?? value),
   }
 }

@@ -21,7 +21,7 @@ interface TrimOptions extends ClientOptions {
 export function addCommand(program: Command, output: Output): void {
   const topic = program
     .command('topic')
-    .description('list, create, show, trim, export, import and delete topics')
+    .description('list, create, show, change, trim, export, import and delete topics')
 
   withClientOptions(topic.command('list').description('list topics'))
     .option('--prefix <prefix>', 'only names with this prefix', '')
@@ -34,6 +34,13 @@ export function addCommand(program: Command, output: Output): void {
   withClientOptions(
     topic.command('show').description('show a topic and its partitions').argument('<name>'),
   ).action((name: string, options: ClientOptions) => show(name, options, output))
+  withClientOptions(topic.command('set').description('change the settings of a topic').argument('<name>'))
+    .argument(
+      '<settings...>',
+      'each as name=value, such as retentionBytes=10GiB or retentionMs=null',
+      setting,
+    )
+    .action((name: string, config: object, options: ClientOptions) => set(name, config, options, output))
   withClientOptions(
     topic
       .command('trim')
@@ -94,6 +101,16 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
   output.line(settingsText(topic.config))
+}
+
+async function set(name: string, config: object, options: ClientOptions, output: Output): Promise<void> {
+  const topic = await callJson<TopicJson>(options.url, topicPath(name), { method: 'PATCH', json: { config } })
+  const changed = Object.entries(topic.config).filter(([field]) => field in config)
+  output.line(
+    options.json === true
+      ? JSON.stringify(topic)
+      : `Changed ${name}: ${settingsText(Object.fromEntries(changed))}`,
+  )
 }
 
 async function trim(name: string, options: TrimOptions, output: Output): Promise<void> {

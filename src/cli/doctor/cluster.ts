@@ -42,7 +42,7 @@ function* checkController({ id, brokers }: ClusterView): Generator<Finding> {
     return yield problem(
       'cluster',
       `Cluster ${id} has no controller: no majority of its brokers is connected.`,
-      'Start the missing brokers, or repair the network between them. If their disks are lost, see `synod cluster recover`.',
+      'Start the missing brokers, or repair the network between them. A broker with an empty disk does not count: if most disks are lost, see `synod cluster recover`.',
     )
   if (rivals.length === 0)
     yield ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`)
@@ -123,7 +123,7 @@ function silent({ id, url, state, own }: BrokerView, asked: string, hasControlle
     ? problem(
         'cluster',
         `Broker ${id} at ${url} is down.`,
-        `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
+        `Start it. If its process exists, it is frozen or cut off. If its disk is permanently lost, run: synod broker remove ${id} --force`,
       )
     : problem(
         'cluster',

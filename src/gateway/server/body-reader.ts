@@ -20,11 +20,14 @@ export interface BodyRequest {
   readonly meter: Meter
   /** The client waits for `100 Continue` before it sends. */
   readonly awaitsContinue: boolean
+  /** Throws if the caller has lost its right since its headers arrived. */
+  readonly recheck: () => void
 }
 
 interface Reading {
   readonly startedAtMs: number
   byteCount: number
+  readonly recheck: () => void
   readonly fail: (error: Error) => void
 }
 
@@ -45,11 +48,11 @@ export class BodyReader {
     this.#pool = pool
   }
 
-  /** Errors: 'record-too-large', 'batch-too-large', 'request-timeout', 'overloaded', ClientGone. */
+  /** Errors: 'record-too-large', 'batch-too-large', 'request-timeout', 'overloaded', ClientGone, and those of `recheck`. */
   read(
     request: IncomingMessage,
     response: ServerResponse,
-    { kind, meter, awaitsContinue }: BodyRequest,
+    { kind, meter, awaitsContinue, recheck }: BodyRequest,
   ): Promise<Body> {
     return new Promise((resolve, reject) => {
       let buffer: Buffer = NO_BYTES
@@ -63,7 +66,7 @@ export class BodyReader {
         reject(error)
       }
       const claim = this.#pool.claim(meter.holder, fail)
-      const reading: Reading = { startedAtMs: performance.now(), byteCount: 0, fail }
+      const reading: Reading = { startedAtMs: performance.now(), byteCount: 0, recheck, fail }
       /** Returns false after failing. */
       const reserve = (byteCount: number): boolean => {
         const more = byteCount - claim.amount
@@ -107,25 +110,31 @@ export class BodyReader {
     })
   }
 
-  /** Times out slow bodies. Call it about once per second. */
+  /** Ends bodies that are too slow, or whose key was revoked. Call it about once per second. */
   sweep(): void {
-    const { bodyTimeoutMs, bodyGraceMs, bodyBytesPerSecondMin } = this.#options
     const nowMs = performance.now()
-    for (const { startedAtMs, byteCount, fail } of this.#readings.values()) {
-      const elapsedMs = nowMs - startedAtMs
-      const isTooSlow = byteCount < ((elapsedMs - bodyGraceMs) / 1000) * bodyBytesPerSecondMin
-      if (elapsedMs < bodyTimeoutMs && !isTooSlow) continue
-      const detail = `The body timed out: ${byteCount} bytes arrived in ${Math.round(elapsedMs)} ms.`
-      fail(
-        new SynodError('request-timeout', detail, {
-          hint: `Send the whole body within ${bodyTimeoutMs} ms and without long pauses.`,
-        }),
-      )
+    for (const reading of this.#readings.values()) {
+      try {
+        reading.recheck()
+        this.#checkSpeed(reading.byteCount, nowMs - reading.startedAtMs)
+      } catch (error) {
+        reading.fail(error as Error)
+      }
     }
   }
 
   isReading(request: IncomingMessage): boolean {
     return this.#readings.has(request)
+  }
+
+  #checkSpeed(byteCount: number, elapsedMs: number): void {
+    const { bodyTimeoutMs, bodyGraceMs, bodyBytesPerSecondMin } = this.#options
+    const isTooSlow = byteCount < ((elapsedMs - bodyGraceMs) / 1000) * bodyBytesPerSecondMin
+    if (elapsedMs < bodyTimeoutMs && !isTooSlow) return
+    const detail = `The body timed out: ${byteCount} bytes arrived in ${Math.round(elapsedMs)} ms.`
+    throw new SynodError('request-timeout', detail, {
+      hint: `Send the whole body within ${bodyTimeoutMs} ms and without long pauses.`,
+    })
   }
 
   #sizeError(kind: BodyKind, byteCount: number): SynodError | undefined {

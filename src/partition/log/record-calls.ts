@@ -178,7 +178,7 @@ function diskFull(): SynodError {
     'disk-full',
     "The leader's disk is nearly full and no other replica can lead; nothing was stored.",
     {
-      hint: 'Free some space on one of the brokers, or delete topics. Reads still work.',
+      hint: 'Free some space on one of the brokers, or lower the retention of a topic. Reads still work.',
       retryAfterMs: 10_000,
     },
   )

@@ -56,7 +56,7 @@ export const CONDITIONS = {
   },
   'disk-full': {
     level: 'problem',
-    advice: 'Add space, or delete or trim topics.',
+    advice: 'Add space, or lower the retention of a topic: synod topic set TOPIC retentionBytes=SIZE',
     ended: 'The disk has room again.',
   },
   'disk-space-unknown': {
@@ -73,6 +73,12 @@ export const CONDITIONS = {
     level: 'problem',
     advice: 'See docs/operations.md#replacing-a-disk.',
     ended: 'The store of this broker has been replaced: it votes again in all its groups.',
+    logsEachMessage: true,
+  },
+  'pool-full': {
+    level: 'warning',
+    advice: 'Limit or revoke that caller (`synod key show ID` names a key). If it is honest, raise `memory`.',
+    ended: 'No caller has exceeded its share of a pool for a minute.',
     logsEachMessage: true,
   },
   'foreign-seeds': {

@@ -33,6 +33,16 @@ test('a healthy cluster logs no condition, also when a leader moves', async (t) 
   )
 })
 
+test('a broker logs that its process was paused', async (t) => {
+  const { cluster, leader } = await withTopic(t)
+  const pauses = () => cluster.broker(leader).warnings.filter((line) => line.includes('did not run'))
+  await cluster.pass(5_000)
+  assert.equal(pauses().length, 0)
+  cluster.clock.standStill(10_000)
+  await cluster.pass(5_000)
+  assert.equal(pauses().length, 1)
+})
+
 test('a dead broker and its replicas are logged once when they go and once when they return', async (t) => {
   const { cluster, leader, follower } = await withTopic(t, {}, { minInSync: 3 })
   await cluster.kill(follower)

@@ -66,6 +66,19 @@ describe('synod topic', () => {
     })
   })
 
+  test('changes settings, with sizes in units, and shows their new values', async (t) => {
+    const config = { retentionMs: null, retentionBytes: 20 * 2 ** 20 }
+    const cluster = await startFakeCluster(
+      t,
+      always(200, { ...ORDERS, config: { ...config, closed: false } }),
+    )
+    const args = ['orders', 'retentionBytes=20MiB', 'retentionMs=null', '--url', cluster.url]
+    const { lines } = await runCommand(topic, 'topic', 'set', ...args)
+    assert.deepEqual(lines, ['Changed orders: retentionMs=null  retentionBytes=20971520'])
+    assert.equal(cluster.requests[0]?.method, 'PATCH')
+    assert.deepEqual(JSON.parse(cluster.requests[0]?.body ?? ''), { config })
+  })
+
   test('reports that a topic already exists', async (t) => {
     const cluster = await startFakeCluster(t, always(200, ORDERS))
     const { lines } = await runCommand(topic, 'topic', 'create', 'orders', '--url', cluster.url)
