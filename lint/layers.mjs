@@ -1,4 +1,4 @@
-const SHARES = ['pool', 'fair-queue', 'work-queue'].map((name) => `limits/${name}.ts`)
+const SHARES = ['pool', 'fair-queue', 'fair-scheduler', 'work-queue'].map((name) => `limits/${name}.ts`)
 const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts', ...SHARES]
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 

@@ -15,7 +15,7 @@ import { BrokerSecrets, type SecretChange } from './broker/secrets/broker-secret
 import { describeSecretMetrics } from './broker/secrets/metrics.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
-import { READER_SCHEDULER } from './gateway/follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from './gateway/follow/reader-scheduler.ts'
 import { Gateway } from './gateway/gateway.ts'
 import type { Pool } from './limits/pool.ts'
 import { ManagementServer } from './gateway/management.ts'
@@ -195,7 +195,7 @@ class Broker implements RunningBroker {
         this.#markDone(error)
       },
     })
-    const { engine, disk, damage } = this.#composition
+    const { engine, damage } = this.#composition
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
@@ -210,8 +210,13 @@ class Broker implements RunningBroker {
       monitorPools(() => this.#pools(transport), { ...engine, metrics }),
       monitorController(this.#composition),
     ]
-    describeSecretMetrics(metrics, secrets)
-    describeMetrics(this.#metrics, { engine, transport, disk })
+    this.#describeMetrics(transport)
+  }
+
+  #describeMetrics(transport: ReturnType<typeof buildTransport>): void {
+    const [metrics, { engine, disk }] = [this.#metrics, this.#composition]
+    describeSecretMetrics(metrics, this.#secrets)
+    describeMetrics(metrics, { engine, transport, disk })
     describeHealthMetrics(metrics, this.#composition)
     describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
     describeGroupMetrics(metrics, () => this.#composition.control?.services.groups.coordinators.all() ?? [])

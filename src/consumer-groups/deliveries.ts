@@ -171,7 +171,8 @@ export class Deliveries {
     const { group, lost } = reply!
     const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
     const topic = await topics.current({ ...groupKey(ref), partitions })
-    const content = await readLease(reader, { topic, shard: shard.group, group }, lease, options)
+    const origin = { topic, shard: shard.group, group, holder: ref.holder }
+    const content = await readLease(reader, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
     // A repetition of the request at another broker may have read and delivered the records that failed here.

@@ -1,5 +1,6 @@
 import { SynodError } from '../errors.ts'
 import type { FetchRequest, LeasedRecord } from '../types/consumer-groups.ts'
+import type { Holder } from '../types/holder.ts'
 import type { GroupId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import type { RecordReader } from './consumed/record-reader.ts'
@@ -22,14 +23,15 @@ interface Origin {
   readonly topic: Topic
   readonly shard: GroupId
   readonly group: FetchReply['group']
+  readonly holder: Holder | undefined
 }
 
 /** Reads up to `limit` records of a lease and `bytesMax` of keys and values, and the first one whatever its size. */
 export async function readLease(
   reader: RecordReader,
-  { topic, shard, group }: Origin,
+  { topic, shard, group, holder }: Origin,
   lease: Lease,
-  { limit, bytesMax }: Pick<FetchRequest, 'limit' | 'bytesMax'>,
+  { limit, bytesMax, reserve }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve'>,
 ): Promise<LeaseContent> {
   const content: LeaseContent = { records: [], read: [], cut: [], unreadable: [], error: undefined }
   const { records } = content
@@ -37,15 +39,16 @@ export async function readLease(
   const failedPartitions = new Set<number>()
   let bytes = 0
   let runStart = 0
+  let hasRoom = true
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
     const source = sourceOf(shard, group.id, partition, lease.seekFences[index]!)
     // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
     const wanted = Math.min(count, limit - records.length)
     let taken = 0
     try {
-      while (taken < wanted && bytes <= bytesMax && !failedPartitions.has(partition)) {
-        const batch = await reader.batchAt(topic, partition, first + taken)
-        const start = first - batch.baseOffset
+      while (taken < wanted && bytes <= bytesMax && hasRoom && !failedPartitions.has(partition)) {
+        const batch = await reader.batchAt(topic, partition, first + taken, holder)
+        const [start, bytesBefore] = [first - batch.baseOffset, bytes]
         for (const record of batch.records.slice(start + taken, start + wanted)) {
           bytes += record.value.length + Buffer.byteLength(record.key ?? '')
           if (bytes > bytesMax && records.length > 0) break
@@ -58,6 +61,7 @@ export async function readLease(
             fence,
           })
         }
+        hasRoom = reserve?.(bytes - bytesBefore) ?? true
       }
     } catch (error) {
       if (!(error instanceof SynodError)) throw error

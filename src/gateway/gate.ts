@@ -3,11 +3,17 @@ import type { IncomingMessage } from 'node:http'
 import { isStranger, UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
 import { Refusal, type Target } from '../access/requirements.ts'
 import { SynodError } from '../errors.ts'
-import { FairQueue } from '../limits/fair-queue.ts'
+import { FairScheduler } from '../limits/fair-scheduler.ts'
 import type { Meter } from '../limits/meter.ts'
 import { networkOf } from '../types/holder.ts'
 import type { Problem } from './problem.ts'
-import { admit, withCredentialsHint, withResourceMetadata, type AccessRule } from './server/caller.ts'
+import {
+  admit,
+  checkRule,
+  withCredentialsHint,
+  withResourceMetadata,
+  type AccessRule,
+} from './server/caller.ts'
 import type { RequestContext } from './server/context.ts'
 import { describeError, reportSafely } from './server/error-report.ts'
 import { auditError, auditSecretUse } from './server/request-audit.ts'
@@ -15,6 +21,8 @@ import { ClientGone } from './server/request.ts'
 
 /** About a millisecond of work. */
 const STRANGERS_PER_ITERATION = 4
+/** Requests of known callers, except produces, which have their own admission. Some take a millisecond. */
+const REQUESTS_PER_ITERATION = 16
 /** The paths of probes end like this. */
 const PROBE = /^\/[a-z]+z$/
 
@@ -51,9 +59,8 @@ export interface Rejection {
 
 /** Admits and rejects callers in the same way for HTTP requests and WebSocket handshakes. */
 export class Gate {
-  /** Bounded by the pools of connections and pipelined requests. */
-  readonly #strangers = new FairQueue<() => void>()
-  #turnsLeft = STRANGERS_PER_ITERATION
+  readonly #strangers = new FairScheduler(STRANGERS_PER_ITERATION)
+  readonly #requests = new FairScheduler(REQUESTS_PER_ITERATION)
 
   /**
    * Identifies the caller, checks its rights and limits, and sets `arrival.principal`. Returns a promise only if it has to
@@ -95,26 +102,14 @@ export class Gate {
     path,
   }: Pick<Arrival, 'principal' | 'address' | 'path'>): Promise<void> | undefined {
     if (!isStranger(principal)) return undefined
-    if (this.#turnsLeft === 0) {
-      const caller = `${networkOf(address)} ${PROBE.test(path)}`
-      return new Promise((resolve) => this.#strangers.add(caller, resolve))
-    }
-    this.#useTurn()
-    return undefined
+    return this.#strangers.enter(1, `${networkOf(address)} ${PROBE.test(path)}`)
   }
 
-  #useTurn(): void {
-    if (this.#turnsLeft-- < STRANGERS_PER_ITERATION) return
-    setImmediate(() => {
-      this.#turnsLeft = STRANGERS_PER_ITERATION
-      while (this.#turnsLeft > 0 && this.#strangers.size > 0) {
-        this.#useTurn()
-        this.#strangers.shift()!()
-      }
-    })
-  }
-
-  #enter(principal: Principal, arrival: Arrival, { rule, limit, audit }: Terms): Promise<void> | undefined {
+  #enter(
+    principal: Principal,
+    arrival: Arrival,
+    { rule, target, limit, audit }: Terms,
+  ): Promise<void> | undefined {
     arrival.principal = arrival.meter.principal = principal
     arrival.account.identify(arrival.meter.holder)
     limit(arrival.meter)
@@ -122,7 +117,15 @@ export class Gate {
     else if (audit === 'secret-use') auditSecretUse(arrival, arrival.operationId)
     // Documents are free, because anyone can have them without credentials, but then at the pace of a stranger.
     const isFree = rule === 'public' && principal.limits.requestsPerSecond !== undefined
-    return this.pace(isFree ? { ...arrival, principal: UNKNOWN_CALLER } : arrival)
+    if (isFree) return this.pace({ ...arrival, principal: UNKNOWN_CALLER })
+    if (isStranger(principal)) return this.pace(arrival)
+    if (rule === 'produce') return undefined
+    const { account, ports } = arrival
+    return this.#requests.enter(1, account.turn)?.then(() => {
+      if (account.isEnded) throw new ClientGone('The client went away while its request waited.')
+      // The key may have been revoked meanwhile.
+      if (rule !== 'public') checkRule(ports.access.resolve(principal.identity), rule, target)
+    })
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Server as HttpServer } from 'node:http'
 import { createServer, type Server, type Socket } from 'node:net'
+import { noteAccepted } from '../limits/fair-scheduler.ts'
 import { Pool, type Claim } from '../limits/pool.ts'
 import { plainAddress, strangerAt } from '../types/holder.ts'
 import { invariant } from '../types/invariant.ts'
@@ -54,6 +55,7 @@ export class Listener {
   }
 
   #accept(socket: Socket): void {
+    noteAccepted()
     const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
     const place = this.connections.claim(holder, () => socket.destroy())
     if (!place.take(1)) return void socket.destroy()

@@ -107,6 +107,8 @@ export interface FetchRequest {
   readonly settle?: readonly Settlement[] | undefined
   /** Aborted when the client has gone. Records that were leased for it are then released. */
   readonly signal: AbortSignal | undefined
+  /** Charges records that were read to the client. If it returns false, the fetch reads no further ones. */
+  readonly reserve?: ((byteCount: number) => boolean) | undefined
 }
 
 export interface Fetched {

@@ -51,6 +51,21 @@ for (const [kind, status, request] of [
     assert.ok(largestStep <= FLOOD_SIZE / 3, `Responses after each iteration: ${counts.join(', ')}`)
   })
 
+test('requests of a known caller take turns too, and one whose key is revoked meanwhile is rejected', async (t) => {
+  const { port, api, ports } = await openGateway(t)
+  const flood = await Promise.all(Array.from({ length: FLOOD_SIZE }, () => rawConnection(t, port)))
+  await api.get('/livez').expect(200)
+  const principal = ports.access.resolve({ kind: 'anonymous', isRemote: false })
+  ports.access.identify = () => principal
+  ports.access.resolve = () => identifyStranger({ authorization: 'revoked' } as Caller)
+  for (const { socket } of flood) socket.write(head('GET /v1/topics'))
+  await eventually(() => assert.ok(flood.every(({ received }) => received() !== '')))
+  const counts = [200, 401].map(
+    (status) => flood.filter(({ received }) => received().startsWith(`HTTP/1.1 ${status}`)).length,
+  )
+  assert.ok(counts[0]! > 0 && counts[1]! > 0 && counts[0]! + counts[1]! === FLOOD_SIZE, counts.join())
+})
+
 test('a client that resets its connection right after its request leaves nothing behind', async (t) => {
   const { port, gateway } = await openGateway(t)
   const requests = [head('GET /livez').repeat(3), head('GET /v1/ws', UPGRADE)]
@@ -66,7 +81,7 @@ test('a client that resets its connection right after its request leaves nothing
   )
 })
 
-test('addresses and probes take turns, and callers with credentials or grants do not wait', async () => {
+test('addresses and probes take turns, and callers with credentials or grants do not wait for them', async () => {
   const gate = new Gate()
   const served: string[] = []
   const pace = async (address: string, path = '/docs', principal = UNKNOWN_CALLER) => {

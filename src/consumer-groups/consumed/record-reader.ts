@@ -1,4 +1,5 @@
 import { isLeaderless, SynodError } from '../../errors.ts'
+import type { Holder } from '../../types/holder.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { Log } from '../../types/log.ts'
 import type { CommittedBatch } from '../../types/record.ts'
@@ -30,7 +31,7 @@ export class RecordReader {
   }
 
   /** The batch that contains a committed record. Errors: those of `Log.read`. */
-  async batchAt(topic: Topic, partition: number, offset: number): Promise<CommittedBatch> {
+  async batchAt(topic: Topic, partition: number, offset: number, holder?: Holder): Promise<CommittedBatch> {
     const { group } = topic.partitions[partition]!
     let batch = this.#cached(group, offset)
     if (batch === undefined && this.#loading.has(group)) {
@@ -39,7 +40,9 @@ export class RecordReader {
       batch = this.#cached(group, offset)
     }
     if (batch !== undefined) return batch
-    const loading = this.#read(topic, partition, offset, PAGE).then((batches) => this.#keep(group, batches))
+    const loading = this.#read(topic, partition, offset, { ...PAGE, holder }).then((batches) =>
+      this.#keep(group, batches),
+    )
     const forget = () => this.#loading.delete(group)
     this.#loading.set(group, loading.then(forget, forget))
     return loading
@@ -51,7 +54,12 @@ export class RecordReader {
     return batch!.appendedAtMs
   }
 
-  async #read(topic: Topic, partition: number, fromOffset: number, limits: typeof PAGE) {
+  async #read(
+    topic: Topic,
+    partition: number,
+    fromOffset: number,
+    limits: typeof PAGE & { holder?: Holder | undefined },
+  ) {
     const freshness = { consistency: 'local', afterOffset: fromOffset } as const
     const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
     const { batches } = await this.#log.read(request).catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { Feed } from '../../types/events/feed.ts'
-import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/reader-scheduler.ts'
 import type { AccessRule } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 

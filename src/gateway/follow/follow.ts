@@ -6,7 +6,7 @@ import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
 import { isTransient, SynodError } from '../../errors.ts'
-import { PARTITION_BYTES, READER_SCHEDULER } from './fair-scheduler.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './reader-scheduler.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Timer, Timers } from '../../time/clock.ts'
 

@@ -4,7 +4,7 @@ import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Timers } from '../../time/clock.ts'
 import { logOf, type LookupContext } from '../server/context.ts'
-import { PARTITION_BYTES, READER_SCHEDULER } from './fair-scheduler.ts'
+import { PARTITION_BYTES, READER_SCHEDULER } from './reader-scheduler.ts'
 import { retryFor } from './retry.ts'
 import type { ReadTarget } from './target.ts'
 

@@ -3,7 +3,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { SynodError } from '../../errors.ts'
 import type { Fetched, FetchRequest, GroupRef, Settlement } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
-import { encodeFairly } from '../follow/fair-scheduler.ts'
+import { encodeFairly, whileReserving } from '../follow/reader-scheduler.ts'
 import { createOnFirstUse } from '../follow/group-lookup.ts'
 import { idempotencyKeyOf } from '../records/append.ts'
 import { DELAY_MS_MAX, leasedRecordJson, recordIdText } from '../records/group-fields.ts'
@@ -38,7 +38,9 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
     const wanted = parseFetch(request, query, defaultLimit, disconnectSignal(response, ended))
     const ref = await groupRef(context)
     ended.throwIfAborted()
-    const fetched = await fetchOrCreate(context, ref, wanted, query.get('from')).catch((error: unknown) => {
+    const fetched = await whileReserving(context.account, (reserve) =>
+      fetchOrCreate(context, ref, { ...wanted, reserve }, query.get('from')),
+    ).catch((error: unknown) => {
       // A wait that was cancelled for a lost right must report that cause.
       admitAgain(context)
       throw error

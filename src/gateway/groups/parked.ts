@@ -11,7 +11,7 @@ import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
-import { encodeFairly } from '../follow/fair-scheduler.ts'
+import { encodeFairly } from '../follow/reader-scheduler.ts'
 import { trimmedTo } from '../follow/resolve-plan.ts'
 import type { Log } from '../ports.ts'
 import {

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { encodeCursor } from '../follow/cursor.ts'
-import { encodeFairly, PARTITION_BYTES } from '../follow/fair-scheduler.ts'
+import { encodeFairly, PARTITION_BYTES } from '../follow/reader-scheduler.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import {

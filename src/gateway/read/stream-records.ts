@@ -2,7 +2,7 @@ import type { ServerResponse } from 'node:http'
 
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
-import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/reader-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
 import type { Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'

@@ -2,7 +2,7 @@ import type { StageTime } from '../../observability/stages.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
-import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/reader-scheduler.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { creditBytesOf, granted, recordsAllowed, spent, type Credit, type CreditGrant } from './credit.ts'
 

@@ -1,5 +1,5 @@
+import { FairScheduler } from '../../limits/fair-scheduler.ts'
 import { SMALL_COST, type Meter } from '../../limits/meter.ts'
-import { FairScheduler } from '../follow/fair-scheduler.ts'
 import type { ConnectionAccount } from '../server/connection-account.ts'
 
 /** What a client frame is charged as. A `small` one only steers work that a request has started. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { describeGroupMetrics } from '../../../src/consumer-groups/metrics.ts'
+import { SynodError } from '../../../src/errors.ts'
 import { createMetrics } from '../../../src/observability/metrics.ts'
 import { GROUP_LIMITS } from '../../../src/types/group-settings.ts'
 import { readAll, TestCluster } from '../../support/cluster.ts'
@@ -85,6 +86,24 @@ test('the status and the metrics report the lag and its age', async (t) => {
   assert.match(text, /^synod_group_attempts_total{topic="orders",group="mailer",outcome="done"} 1$/m)
   coordinators = []
   assert.doesNotMatch(await metrics.render(), /mailer/)
+})
+
+test('a scrape leaves out an age that cannot be read, or not in time', async (t) => {
+  const { cluster, groups, produce, describe, coordinator } = await groupScene(t)
+  await produce('abc')
+  const coordinators = groups(coordinator()).coordinators.all()
+  const read = t.mock.method(coordinators[0]!.leadership.host.reader, 'appendedAtMs', (): Promise<number> =>
+    Promise.reject(new SynodError('no-leader', 'There is none.')),
+  )
+  await describe()
+  const metrics = createMetrics({ withProcess: false })
+  describeGroupMetrics(metrics, () => coordinators)
+  const failed = await cluster.finish(metrics.render())
+  read.mock.mockImplementation(() => new Promise<number>(() => {}))
+  for (const text of [failed, await cluster.finish(metrics.render())]) {
+    assert.match(text, /^synod_group_lag_records{.*} 3$/m)
+    assert.doesNotMatch(text, /^synod_group_lag_seconds/m)
+  }
 })
 
 test('a dead letter stays parked until its copy is stored, and a successor does not store it twice', async (t) => {

@@ -29,6 +29,15 @@ for (const mode of GROUP_MODES) {
     assert.equal(second.records[0]!.attempt, 1)
   })
 
+  test(`${mode}: a fetch whose client has no more room returns what it has read`, async (t) => {
+    const { produce, fetch, settle } = await groupScene(t, { mode })
+    for (const letters of ['ab', 'cd', 'ef']) await produce(letters)
+    let heldBytes = 0
+    const first = await fetch({ reserve: (byteCount) => (heldBytes += byteCount) < 3 })
+    await settle(all(first, 'done'))
+    assert.deepEqual([valuesOf(first), heldBytes, valuesOf(await fetch())], ['abcd', 4, 'ef'])
+  })
+
   test(`${mode}: a repeated fetch with a lower limit cannot acknowledge more than that`, async (t) => {
     const { produce, fetch } = await groupScene(t, { mode })
     await produce('abc')

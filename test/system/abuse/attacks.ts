@@ -127,6 +127,16 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
     run: (socket, key) =>
       subscribeOften(socket, key, 16, () => ({ topic: 'wide', credit: { records: 1, bytes: 1 } })),
   },
+  'fetches large jobs, and reads none': {
+    pool: 'responses',
+    run: (socket, key, round) =>
+      socket.write(
+        head(
+          `POST /v1/topics/deep/groups/g${round % 100}/fetch?mode=queue&from=earliest&maxBytes=${4 * MIB}`,
+          `${key}Content-Length: 0\r\n`,
+        ).repeat(3),
+      ),
+  },
   'watches the cluster many times': {
     pool: 'readers',
     run: (socket, key) => subscribeOften(socket, key, 64, () => ({ type: 'watch', feed: 'cluster' })),

@@ -1,7 +1,7 @@
 import { SynodError } from '../../../errors.ts'
 import type { Assignment } from '../../../types/consumer-groups.ts'
 import type { Topic } from '../../../types/topic.ts'
-import { READER_SCHEDULER } from '../../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../../follow/reader-scheduler.ts'
 import { recordsOf, TopicFollower, type Chunk } from '../../follow/follow.ts'
 import { trimmedTo } from '../../follow/resolve-plan.ts'
 import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'

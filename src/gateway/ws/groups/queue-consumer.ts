@@ -1,7 +1,7 @@
 import type { Fetched, Settlement } from '../../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
-import { READER_SCHEDULER } from '../../follow/fair-scheduler.ts'
+import { READER_SCHEDULER, whileReserving } from '../../follow/reader-scheduler.ts'
 import { recordIdText } from '../../records/group-fields.ts'
 import { creditBytesOf, type Credit } from '../credit.ts'
 import type { Ack, Acked, Consumer, ConsumerContext, Ending } from './consumer.ts'
@@ -112,7 +112,7 @@ export class QueueConsumer implements Consumer {
   }
 
   #fetch({ records, bytes }: Credit): Promise<Fetched> {
-    const { gateway, group } = this.#context
+    const { gateway, group, account } = this.#context
     const { signal } = this.#outbox
     const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
     // Records that do not fit must be released again, which costs a log entry.
@@ -129,7 +129,9 @@ export class QueueConsumer implements Consumer {
       waitMs: WAIT_MS,
       signal,
     } as const
-    return retryCall(this.#context, () => gateway.ports.groups.fetch(group, request), signal)
+    const fetch = () =>
+      whileReserving(account, (reserve) => gateway.ports.groups.fetch(group, { ...request, reserve }))
+    return retryCall(this.#context, fetch, signal)
   }
 
   async #deliver({ delivery, records, leaseMs, isIsolated }: Fetched): Promise<void> {

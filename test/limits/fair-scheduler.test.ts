@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FairScheduler } from '../../../src/gateway/follow/fair-scheduler.ts'
+import { FairScheduler, noteAccepted } from '../../src/limits/fair-scheduler.ts'
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
@@ -48,4 +48,22 @@ test('in a crowd, callers take turns, and large work is followed by iterations w
   for (let count = 0; count < 12; count++) await nextTurn()
   assert.deepEqual(entered, ['a', 'b'])
   await all
+})
+
+test('a crowd gives way while connections are accepted, but not for long', async (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const turns = new FairScheduler(1)
+  let enteredCount = 0
+  for (let count = 0; count < 20; count++) void turns.enter(1, 'a')?.then(() => enteredCount++)
+  const accept = async (): Promise<number> => {
+    noteAccepted()
+    await nextTurn()
+    return enteredCount
+  }
+  assert.deepEqual([await accept(), await accept(), await accept()], [0, 0, 0])
+  nowMs += 100
+  assert.deepEqual([await accept(), await accept()], [1, 1])
+  await nextTurn()
+  assert.equal(enteredCount, 2)
 })
