@@ -10,7 +10,8 @@ import { assertUnharmed } from './support.ts'
 
 /** These pools are too large to fill here. Their rules have tests of their own, and `npm run bench:hostile` fills them. */
 const LARGE_POOLS = ['public-connections', 'internal-connections', 'waiting-sessions']
-const ATTACKERS = 120
+/** Together they hold well over each pool. The slowest to fill is `backlogs`, because the kernel first takes megabytes for each. */
+const ATTACKERS = 54
 
 test('while attackers fill a pool, a modest key, a probe and an administrator are served', async (t) => {
   const cluster = await startDev(t, { brokers: 1, args: ['--memory', '128MiB'] })
@@ -25,7 +26,7 @@ test('while attackers fill a pool, a modest key, a probe and an administrator ar
       try {
         const earlier = await lossesIn(attack.pool)
         for (let count = 0; count < ATTACKERS; count++) siege.add(attack)
-        await within(60_000, async () =>
+        await within(180_000, async () =>
           assert.ok((await lossesIn(attack.pool)) > earlier, 'the pool fills up'),
         )
         for (const request of Object.values(siege.modestRequests())) await request()
