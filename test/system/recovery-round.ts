@@ -81,11 +81,17 @@ export async function withMachines<Result>(
   const machines = Array.from({ length: count }, (_, at) => new Machine(at + 1, folder, ports))
   try {
     for (const machine of machines) machine.start()
-    await Promise.all(machines.map((machine) => machine.ready()))
-    return await use(machines)
+    const ended = await Promise.race([
+      Promise.all(machines.map((machine) => machine.ready())).then(() => undefined),
+      ...machines.map((machine) => machine.ended.then(() => machine)),
+    ])
+    if (ended === undefined) return await use(machines)
+    assert.match(ended.log, /is taken by another process/, `Broker ${ended.id} has ended:\n${ended.log}`)
   } finally {
     await Promise.all(machines.map((machine) => machine.kill()))
   }
+  // A concurrent test has picked the same port.
+  return withMachines(join(folder, 'again'), count, use)
 }
 
 /** The commands of the manual's steps, with this machine's file and the ids of the lost brokers filled in. */
