@@ -175,8 +175,9 @@ export class Deliveries {
     const content = await readLease(reader, origin, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // A repetition of the request at another broker may have read and delivered the records that failed here.
-    const unlessRepeated = (failure !== undefined && options.idempotencyKey !== undefined) || undefined
+    // A repetition of the request at another broker may have read and delivered the records that failed here, or found no room.
+    const isPartial = failure !== undefined || !content.hasRoom
+    const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
     const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
     if (records.length < lease.attempts.length)
       await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)

@@ -17,6 +17,8 @@ export interface LeaseContent {
   readonly unreadable: Run[]
   /** Why a record could not be read. */
   error: SynodError | undefined
+  /** False if the client's share has ended the reading. */
+  hasRoom: boolean
 }
 
 interface Origin {
@@ -33,20 +35,26 @@ export async function readLease(
   lease: Lease,
   { limit, bytesMax, reserve }: Pick<FetchRequest, 'limit' | 'bytesMax' | 'reserve'>,
 ): Promise<LeaseContent> {
-  const content: LeaseContent = { records: [], read: [], cut: [], unreadable: [], error: undefined }
+  const content: LeaseContent = {
+    records: [],
+    read: [],
+    cut: [],
+    unreadable: [],
+    error: undefined,
+    hasRoom: true,
+  }
   const { records } = content
   const fence = group.mode === 'ordered' ? lease.delivery : undefined
   const failedPartitions = new Set<number>()
   let bytes = 0
   let runStart = 0
-  let hasRoom = true
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
     const source = sourceOf(shard, group.id, partition, lease.seekFences[index]!)
     // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
     const wanted = Math.min(count, limit - records.length)
     let taken = 0
     try {
-      while (taken < wanted && bytes <= bytesMax && hasRoom && !failedPartitions.has(partition)) {
+      while (taken < wanted && bytes <= bytesMax && content.hasRoom && !failedPartitions.has(partition)) {
         const batch = await reader.batchAt(topic, partition, first + taken, holder)
         const [start, bytesBefore] = [first - batch.baseOffset, bytes]
         for (const record of batch.records.slice(start + taken, start + wanted)) {
@@ -61,7 +69,7 @@ export async function readLease(
             fence,
           })
         }
-        hasRoom = reserve?.(bytes - bytesBefore) ?? true
+        content.hasRoom = reserve?.(bytes - bytesBefore) ?? true
       }
     } catch (error) {
       if (!(error instanceof SynodError)) throw error

@@ -38,6 +38,15 @@ for (const mode of GROUP_MODES) {
     assert.deepEqual([valuesOf(first), heldBytes, valuesOf(await fetch())], ['abcd', 4, 'ef'])
   })
 
+  test(`${mode}: a fetch without room does not release what its repetition has delivered`, async (t) => {
+    const { produce, fetch } = await groupScene(t, { mode })
+    for (const letters of ['ab', 'cd']) await produce(letters)
+    assert.equal(valuesOf(await fetch({ idempotencyKey: 'k' })), 'abcd')
+    assert.equal(valuesOf(await fetch({ idempotencyKey: 'k', reserve: () => false })), 'ab')
+    assert.equal(valuesOf(await fetch({ idempotencyKey: 'k' })), 'abcd')
+    assert.equal(valuesOf(await fetch()), '')
+  })
+
   test(`${mode}: a repeated fetch with a lower limit cannot acknowledge more than that`, async (t) => {
     const { produce, fetch } = await groupScene(t, { mode })
     await produce('abc')
