@@ -57,6 +57,10 @@ channels:
         $ref: "#/components/messages/ack"
       release:
         $ref: "#/components/messages/release"
+      drain:
+        $ref: "#/components/messages/drain"
+      pause:
+        $ref: "#/components/messages/pause"
       auth:
         $ref: "#/components/messages/auth"
       watch:
@@ -115,6 +119,8 @@ operations:
       - $ref: "#/channels/session/messages/ping"
       - $ref: "#/channels/session/messages/ack"
       - $ref: "#/channels/session/messages/release"
+      - $ref: "#/channels/session/messages/drain"
+      - $ref: "#/channels/session/messages/pause"
       - $ref: "#/channels/session/messages/auth"
       - $ref: "#/channels/session/messages/watch"
       - $ref: "#/channels/session/messages/binaryProduce"
@@ -247,6 +253,28 @@ components:
             sid: b
             partitions:
               - partition: 0
+    drain:
+      name: drain
+      title: drain
+      payload:
+        $ref: "#/components/schemas/DrainFrame"
+      examples:
+        - name: drain
+          payload:
+            type: drain
+            sid: b
+    pause:
+      name: pause
+      title: pause
+      payload:
+        $ref: "#/components/schemas/PauseFrame"
+      examples:
+        - name: pause
+          payload:
+            type: pause
+            sid: b
+            partitions:
+              - 0
     auth:
       name: auth
       title: auth
@@ -391,7 +419,10 @@ components:
           format: int64
         reason:
           type: string
-          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          description: Shown to operators. The broker keeps the first 200 bytes.
+        park:
+          type: boolean
+          description: "Another attempt cannot help: park the record at once."
         fence:
           type: integer
           minimum: 0
@@ -451,10 +482,22 @@ components:
             description: A record, as partition@offset.
             example: 0@17
           maxItems: 1000
-          description: "Queue mode: records whose work never began."
+          description: Like `failed`, but no attempt is counted.
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "How long released records wait. Default: 1000."
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence of the `released` record."
+          format: int64
         extend:
           type: boolean
-          description: "Queue mode: restarts the lease of the remaining records."
+          description: "Restarts the lease of the remaining records. Ordered mode: of the partitions in `revoking`."
       required:
         - type
         - sid
@@ -906,6 +949,24 @@ components:
         - bytes
       additionalProperties: false
       description: Adds credit to a subscription. Ignored if the subscription has ended.
+    DrainFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - drain
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+      required:
+        - type
+        - sid
+      additionalProperties: false
+      description: The worker is stopping. It gets no more records, and all its partitions get `revoking`.
     EndFrame:
       type: object
       properties:
@@ -1346,6 +1407,34 @@ components:
         - partition
         - fence
       additionalProperties: false
+    PauseFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - pause
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            format: int64
+          maxItems: 1000
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: "Ordered mode: names all partitions of which the member wants no records for now."
     PaxosEvent:
       type: object
       properties:
@@ -1938,6 +2027,7 @@ components:
           enum:
             - released
             - lease
+            - unconfirmed
             - seek
             - failed
             - fenced
@@ -2042,8 +2132,12 @@ components:
         member:
           type: string
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           example: worker-1
+        id:
+          type: string
+          maxLength: 100
+          description: "When reconnecting: the `groupId` of `subscribed`. The group is then never created."
         ack:
           type: string
           enum:
@@ -2435,7 +2529,7 @@ components:
         member:
           type: string
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           example: worker-1
         leaseMs:
           type: integer
@@ -2443,6 +2537,18 @@ components:
           maximum: 9007199254740991
           description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
           format: int64
+        timeoutMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: how long one attempt may take, if there is a limit."
+          format: int64
+        groupId:
+          type: string
+          description: "Groups only: changes if the group is deleted and created again."
+        topicId:
+          type: string
+          description: Changes if the topic is deleted and created again, which reuses its offsets.
       required:
         - type
         - id
@@ -2477,6 +2583,12 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
+          format: int64
+        timeoutMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: how long one attempt may take, if there is a limit."
           format: int64
         creditLeft:
           type: object

@@ -122,8 +122,12 @@ components:
         member:
           type: string
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           example: worker-1
+        id:
+          type: string
+          maxLength: 100
+          description: "When reconnecting: the `groupId` of `subscribed`. The group is then never created."
         ack:
           type: string
           enum:
@@ -401,10 +405,22 @@ components:
             description: A record, as partition@offset.
             example: 0@17
           maxItems: 1000
-          description: "Queue mode: records whose work never began."
+          description: Like `failed`, but no attempt is counted.
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "How long released records wait. Default: 1000."
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence of the `released` record."
+          format: int64
         extend:
           type: boolean
-          description: "Queue mode: restarts the lease of the remaining records."
+          description: "Restarts the lease of the remaining records. Ordered mode: of the partitions in `revoking`."
       required:
         - type
         - sid
@@ -451,7 +467,10 @@ components:
           format: int64
         reason:
           type: string
-          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          description: Shown to operators. The broker keeps the first 200 bytes.
+        park:
+          type: boolean
+          description: "Another attempt cannot help: park the record at once."
         fence:
           type: integer
           minimum: 0
@@ -503,6 +522,52 @@ components:
       required:
         - partition
       additionalProperties: false
+    DrainFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - drain
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+      required:
+        - type
+        - sid
+      additionalProperties: false
+      description: The worker is stopping. It gets no more records, and all its partitions get `revoking`.
+    PauseFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - pause
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            format: int64
+          maxItems: 1000
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: "Ordered mode: names all partitions of which the member wants no records for now."
     AuthFrame:
       type: object
       properties:
@@ -672,7 +737,7 @@ components:
         member:
           type: string
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           example: worker-1
         leaseMs:
           type: integer
@@ -680,6 +745,18 @@ components:
           maximum: 9007199254740991
           description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
           format: int64
+        timeoutMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: how long one attempt may take, if there is a limit."
+          format: int64
+        groupId:
+          type: string
+          description: "Groups only: changes if the group is deleted and created again."
+        topicId:
+          type: string
+          description: Changes if the topic is deleted and created again, which reuses its offsets.
       required:
         - type
         - id
@@ -920,6 +997,12 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
+          format: int64
+        timeoutMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: how long one attempt may take, if there is a limit."
           format: int64
         creditLeft:
           type: object
@@ -1379,6 +1462,7 @@ components:
           enum:
             - released
             - lease
+            - unconfirmed
             - seek
             - failed
             - fenced
@@ -3195,6 +3279,9 @@ components:
           maximum: 9007199254740991
           description: The time that is left to settle the records or to extend their lease.
           format: int64
+        topicId:
+          type: string
+          description: Changes if the topic is deleted and created again, which reuses its offsets.
         records:
           type: array
           items:
@@ -3206,7 +3293,8 @@ components:
             - paused
             - owned-by-members
             - open-full
-          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+            - limited
+          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
         lost:
           type: array
           items:
@@ -3217,6 +3305,7 @@ components:
           description: Records that the delivery does not hold, or whose lease could not be extended.
       required:
         - leaseMs
+        - topicId
         - records
     LeasedRecord:
       type: object
@@ -3348,7 +3437,13 @@ components:
             description: A record, as partition@offset.
             example: 0@17
           maxItems: 1000
-          description: Records whose work never began. This does not count as an attempt.
+          description: Records to deliver again after `delayMs`. This does not count as an attempt.
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "How long released records wait. Default: 1000."
+          format: int64
         rest:
           type: string
           enum:
@@ -3378,7 +3473,10 @@ components:
           format: int64
         reason:
           type: string
-          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          description: Shown to operators. The broker keeps the first 200 bytes.
+        park:
+          type: boolean
+          description: "Another attempt cannot help: park the record at once."
       required:
         - record
       additionalProperties: false
@@ -3545,6 +3643,14 @@ components:
           maximum: 43200000
           description: How long a silent worker keeps its records or partitions.
           format: int64
+        timeoutMs:
+          type:
+            - integer
+            - "null"
+          minimum: 100
+          maximum: 604800000
+          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
+          format: int64
         attemptsMax:
           type:
             - integer
@@ -3556,8 +3662,30 @@ components:
         retryMs:
           type: integer
           minimum: 0
-          maximum: 300000
-          description: The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+          maximum: 43200000
+          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+          format: int64
+        retryMaxMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay at which `retryMs` stops doubling.
+          format: int64
+        concurrencyMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 100000
+          description: "The most records of a queue that all workers together hold at a time. null: no limit."
+          format: int64
+        ratePerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
           format: int64
         order:
           type: string
@@ -3579,8 +3707,12 @@ components:
           description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
       required:
         - leaseMs
+        - timeoutMs
         - attemptsMax
         - retryMs
+        - retryMaxMs
+        - concurrencyMax
+        - ratePerSecond
         - order
         - openMax
         - deadLetterTopic
@@ -3622,6 +3754,14 @@ components:
           maximum: 43200000
           description: How long a silent worker keeps its records or partitions.
           format: int64
+        timeoutMs:
+          type:
+            - integer
+            - "null"
+          minimum: 100
+          maximum: 604800000
+          description: "How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit."
+          format: int64
         attemptsMax:
           type:
             - integer
@@ -3633,8 +3773,30 @@ components:
         retryMs:
           type: integer
           minimum: 0
-          maximum: 300000
-          description: The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+          maximum: 43200000
+          description: The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
+          format: int64
+        retryMaxMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: The delay at which `retryMs` stops doubling.
+          format: int64
+        concurrencyMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 100000
+          description: "The most records of a queue that all workers together hold at a time. null: no limit."
+          format: int64
+        ratePerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000000
+          description: "The most attempts per second that all workers of a queue together begin. null: no limit."
           format: int64
         order:
           type: string
@@ -3780,7 +3942,7 @@ components:
         member:
           type: string
           pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           example: worker-1
         partitions:
           type: array
@@ -8397,7 +8559,7 @@ paths:
         - schema:
             type: string
             pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-            description: The name of a member of an ordered group.
+            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
             example: worker-1
           required: false
           description: A member with a name keeps its partitions for one lease after it disconnects.
@@ -9230,19 +9392,33 @@ paths:
           in: query
         - schema:
             type: string
+            description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+          name: released
+          in: query
+        - schema:
+            type: string
             pattern: ^[0-9]+(ms|s)?$
-            description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+            description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
             example: 10s
           required: false
-          description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+          description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
           name: delay
           in: query
         - schema:
             type: string
-            description: Shown if the record is parked. The broker keeps the first 200 bytes.
+            description: Shown to operators. The broker keeps the first 200 bytes.
           required: false
-          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          description: Shown to operators. The broker keeps the first 200 bytes.
           name: reason
+          in: query
+        - schema:
+            type: boolean
+            description: "Another attempt cannot help: park the record at once."
+          required: false
+          description: "Another attempt cannot help: park the record at once."
+          name: park
           in: query
         - schema:
             type: string
@@ -9270,6 +9446,22 @@ paths:
           required: false
           description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
           name: from
+          in: query
+        - schema:
+            type: boolean
+            description: With `false`, a missing group is an error, and is not created.
+          required: false
+          description: With `false`, a missing group is an error, and is not created.
+          name: create
+          in: query
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+            example: worker-1
+          required: false
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+          name: member
           in: query
         - schema:
             type: string
@@ -9331,6 +9523,12 @@ paths:
                 description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
               required: true
               description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+            Synod-Topic-Id:
+              schema:
+                type: string
+                description: Changes if the topic is deleted and created again, which reuses its offsets.
+              required: true
+              description: Changes if the topic is deleted and created again, which reuses its offsets.
             Synod-Fence:
               schema:
                 type: integer
@@ -9410,9 +9608,10 @@ paths:
                   - paused
                   - owned-by-members
                   - open-full
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+                  - limited
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
               required: true
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
           content:
@@ -9521,19 +9720,33 @@ paths:
           in: query
         - schema:
             type: string
+            description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+          name: released
+          in: query
+        - schema:
+            type: string
             pattern: ^[0-9]+(ms|s)?$
-            description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+            description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
             example: 10s
           required: false
-          description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+          description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
           name: delay
           in: query
         - schema:
             type: string
-            description: Shown if the record is parked. The broker keeps the first 200 bytes.
+            description: Shown to operators. The broker keeps the first 200 bytes.
           required: false
-          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          description: Shown to operators. The broker keeps the first 200 bytes.
           name: reason
+          in: query
+        - schema:
+            type: boolean
+            description: "Another attempt cannot help: park the record at once."
+          required: false
+          description: "Another attempt cannot help: park the record at once."
+          name: park
           in: query
         - schema:
             type: string
@@ -9561,6 +9774,22 @@ paths:
           required: false
           description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
           name: from
+          in: query
+        - schema:
+            type: boolean
+            description: With `false`, a missing group is an error, and is not created.
+          required: false
+          description: With `false`, a missing group is an error, and is not created.
+          name: create
+          in: query
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+            example: worker-1
+          required: false
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+          name: member
           in: query
         - schema:
             type: integer
@@ -9637,9 +9866,10 @@ paths:
                   - paused
                   - owned-by-members
                   - open-full
-                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+                  - limited
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
               required: false
-              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
           content:
             application/json:
               schema:
@@ -9716,7 +9946,7 @@ paths:
       tags:
         - groups
       summary: Report the outcome of leased records, or extend their lease
-      description: "`done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`."
+      description: "`done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`."
       parameters:
         - schema:
             type: string
@@ -10605,10 +10835,10 @@ paths:
         - schema:
             type: string
             pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-            description: The name of a member of an ordered group.
+            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
             example: worker-1
           required: true
-          description: The name of a member of an ordered group.
+          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
           name: member
           in: path
       responses:

@@ -150,6 +150,7 @@ export class Deliveries {
           mode: options.mode,
           settle: reply === undefined ? fetch.settle : [],
           request,
+          worker: options.worker,
           limit: Math.min(options.limit, GROUP_LIMITS.recordsPerDelivery),
           waitMs: Math.max(0, Math.ceil(fetch.deadlineMs - sentAtMs)),
           inbox: inbox.id,
@@ -183,10 +184,18 @@ export class Deliveries {
       await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)
     if (failure !== undefined && records.length === 0) throw failure
     // The two brokers' clocks can drift apart during a long wait.
-    const leaseMs = Math.min(group.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
+    const leaseMs = Math.min(lease.terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
     if (records.length === 0 || leaseMs <= 0) return undefined
     const delivery = encodeToken(ref, { group: group.id, delivery: lease.delivery, runs: read })
-    return { delivery, leaseMs, records, why: undefined, lost, isIsolated: lease.isIsolated }
+    return {
+      delivery,
+      leaseMs,
+      records,
+      terms: lease.terms,
+      why: undefined,
+      lost,
+      isIsolated: lease.isIsolated,
+    }
   }
 
   /** If this fails, the lease of the records expires. The token does not cover them, so they cannot be acknowledged. */
@@ -236,7 +245,7 @@ function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetche
 
 function settleCommand(
   ref: GroupRef,
-  { delivery, done, failed, released, rest, extend }: Settlement,
+  { delivery, done, failed, released, delayMs, rest, extend }: Settlement,
 ): SettleCommand {
   const token = decodeToken(ref, delivery)
   // The machine cuts a reason exactly. This keeps a long one out of the log.
@@ -245,7 +254,7 @@ function settleCommand(
       ? failure
       : { ...failure, reason: failure.reason.slice(0, GROUP_LIMITS.reasonBytes) }
   const named = { ack: done && toRuns(done), nack: failed?.map(short), release: released && toRuns(released) }
-  return { kind: 'settle', ...token, ...named, rest: rest && short(rest), extend }
+  return { kind: 'settle', ...token, ...named, delayMs, rest: rest && short(rest), extend }
 }
 
 function nothing(reply: Fetch['reply'], why: WhyEmpty = 'no-records'): Fetched {

@@ -1,4 +1,4 @@
-import type { GroupConfig, GroupMode } from './group-settings.ts'
+import type { GroupConfig, GroupMode, LeaseTerms } from './group-settings.ts'
 import type {
   GroupInfo,
   GroupPosition,
@@ -69,8 +69,11 @@ export interface ConsumerGroups {
   fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
   /** Error: 'invalid-delivery'. */
   settle(group: GroupRef, settlement: Settlement): Promise<Settled>
-  /** Joins an ordered group. This broker then renews the member's lease. Errors: 'too-many-members', 'group-config-differs'. */
-  join(group: GroupRef, member: string, listener: MemberListener): Promise<GroupMember>
+  /**
+   * Joins an ordered group. This broker then renews the member's lease. `isResumed`: the process that had this name is back,
+   * so it did not crash. Errors: 'too-many-members', 'group-config-differs'.
+   */
+  join(group: GroupRef, member: string, listener: MemberListener, isResumed?: boolean): Promise<GroupMember>
 }
 
 export interface GroupQuery {
@@ -97,6 +100,8 @@ export interface AlteredGroup {
 export interface FetchRequest {
   /** The mode that the caller expects the group to have. */
   readonly mode: GroupMode | undefined
+  /** Shown to operators as the holder of the records. */
+  readonly worker?: string | undefined
   readonly limit: number
   /** Of keys and values. The first record is returned whatever its size. */
   readonly bytesMax: number
@@ -117,8 +122,10 @@ export interface Fetched {
   /** What is left of the lease when the call resolves. */
   readonly leaseMs: number
   readonly records: readonly LeasedRecord[]
-  readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | undefined
-  /** The only record may be killing its workers, or is at its last attempt. The worker should hold no other. */
+  /** The group's settings when the records were leased. */
+  readonly terms?: LeaseTerms | undefined
+  readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | 'limited' | undefined
+  /** The only record may be killing its workers. The worker should hold no other. */
   readonly isIsolated: boolean
   /** The records of `FetchRequest.settle` that the caller no longer held. */
   readonly lost: readonly RecordId[]
@@ -139,17 +146,21 @@ export interface Failure {
   /** The time until the next attempt. Default: the group's backoff. */
   readonly delayMs?: number | undefined
   readonly reason?: string | undefined
+  /** Another attempt cannot help, so the record is parked at once. */
+  readonly park?: boolean | undefined
 }
 
 export interface Settlement {
   readonly delivery: string
   readonly done?: readonly RecordId[] | undefined
   readonly failed?: readonly (RecordId & Failure)[] | undefined
-  /** The work never began, so it does not count as an attempt. */
+  /** Given back without counting an attempt. */
   readonly released?: readonly RecordId[] | undefined
+  /** How long the `released` records wait. Default: 0. */
+  readonly delayMs?: number | undefined
   /** Applies to the records that neither this nor an earlier settlement names. `abandoned` counts like an expired lease. */
   readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
-  /** Restarts the lease of the remaining records. */
+  /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
   readonly extend?: boolean | undefined
 }
 
@@ -177,7 +188,12 @@ export interface Assignment extends Claim, GroupPosition {
   readonly source: string
   /** The attempt of the record at `nextOffset`, from 1. */
   readonly attempt: number
+  /** A record below this offset may be killing the members. The member should get each one alone. */
+  readonly isolateBelow?: number | undefined
 }
+
+/** `unconfirmed`: the member's broker could not reach the coordinator in time, so the partition may well come back. */
+export const REVOKE_REASONS = ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'] as const
 
 /** No event is reported before `GroupMember.start`, or after the member has ended. */
 export interface MemberListener {
@@ -189,8 +205,8 @@ export interface MemberListener {
   assigned(assignments: readonly Assignment[]): void
   /** The member must finish its records and release the partitions within `inMs`. */
   revoking(claims: readonly Claim[], inMs: number): void
-  revoked(claims: readonly Claim[], reason: 'released' | 'lease' | 'seek' | 'failed' | 'fenced'): void
-  configured(state: { readonly paused: boolean; readonly leaseMs: number }): void
+  revoked(claims: readonly Claim[], reason: (typeof REVOKE_REASONS)[number]): void
+  configured(state: LeaseTerms & { readonly paused: boolean }): void
   /** 'member-fenced', 'group-not-found' and 'topic-deleted' are final. After other errors the client can join again. */
   ended(error: Error): void
 }
@@ -198,9 +214,21 @@ export interface MemberListener {
 export interface MemberCommit {
   /** `logStart` is set if the reader skipped trimmed records, which then count as lost. */
   readonly positions?: readonly (Claim & GroupPosition & { readonly logStart?: number })[]
-  /** Commits everything before the record, and restarts the partition there. */
-  readonly failed?: readonly (Claim & RecordId & Failure)[]
+  /** Commits everything before the record, and restarts the partition there. With `isReleased`, no attempt is counted. */
+  readonly failed?: readonly (Claim & RecordId & Failure & { readonly isReleased?: boolean })[]
   readonly release?: readonly Claim[]
+  /** The member is still working on these partitions, so it gets another lease to release them. */
+  readonly extend?: readonly Claim[]
+  /** The client has fallen silent with records of these partitions. Unless it returns, that counts as an attempt. */
+  readonly silent?: readonly (Claim & Silence)[]
+}
+
+/** What a member held when it fell silent. */
+export interface Silence {
+  /** The end of the records that it may have been working on. */
+  readonly endOffset: number
+  /** It held no other record, also of no other partition. */
+  readonly isAlone: boolean
 }
 
 export interface GroupMember {
@@ -208,6 +236,8 @@ export interface GroupMember {
   start(): void
   /** Commits take effect in the order of the calls. Resolves with the partitions whose fence was stale. */
   commit(commit: MemberCommit): Promise<readonly number[]>
+  /** The client is stopping, so the other members get its partitions as it releases them. */
+  drain(): void
   /** Finishes pending commits and stops renewing. `leave` frees the partitions at once, `detach` when the lease ends. Never rejects. */
   end(how: 'leave' | 'detach'): Promise<void>
 }

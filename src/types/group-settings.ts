@@ -26,10 +26,18 @@ export const GROUP_SETTINGS = {
     max: 43_200_000,
     doc: 'How long a silent worker keeps its records or partitions.',
   },
+  timeoutMs: {
+    kind: 'number',
+    default: null,
+    min: 100,
+    max: 604_800_000,
+    nullMeans: 'no limit',
+    doc: 'How long one attempt may take. After that, its lease is not extended, and it counts as failed.',
+  },
   attemptsMax: {
     kind: 'number',
     default: null,
-    queueDefault: 5,
+    queueDefault: 20,
     min: 1,
     max: 1_000,
     nullMeans: 'no limit',
@@ -39,8 +47,32 @@ export const GROUP_SETTINGS = {
     kind: 'number',
     default: 1_000,
     min: 0,
-    max: 300_000,
-    doc: 'The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.',
+    max: 43_200_000,
+    doc: 'The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.',
+  },
+  retryMaxMs: {
+    kind: 'number',
+    default: 300_000,
+    queueDefault: 3_600_000,
+    min: 0,
+    max: 43_200_000,
+    doc: 'The delay at which `retryMs` stops doubling.',
+  },
+  concurrencyMax: {
+    kind: 'number',
+    default: null,
+    min: 1,
+    max: 100_000,
+    nullMeans: 'no limit',
+    doc: 'The most records of a queue that all workers together hold at a time.',
+  },
+  ratePerSecond: {
+    kind: 'number',
+    default: null,
+    min: 1,
+    max: 1_000_000,
+    nullMeans: 'no limit',
+    doc: 'The most attempts per second that all workers of a queue together begin.',
   },
   order: {
     kind: 'word',
@@ -67,6 +99,13 @@ export const GROUP_SETTINGS = {
 
 export type GroupConfig = ConfigOf<typeof GROUP_SETTINGS>
 
+/** The settings that a worker must know. */
+export type LeaseTerms = Pick<GroupConfig, 'leaseMs' | 'timeoutMs'>
+
+export function termsOf({ leaseMs, timeoutMs }: LeaseTerms): LeaseTerms {
+  return { leaseMs, timeoutMs }
+}
+
 export const groupSettings = new Settings<GroupConfig, GroupSetting>('group', GROUP_SETTINGS)
 
 export function defaultGroupConfig(mode: GroupMode): GroupConfig {
@@ -82,12 +121,21 @@ export function groupConfigProblem(
   before = config,
 ): ConfigProblem | undefined {
   const problem = groupSettings.boundsProblem(config) ?? groupSettings.fixedProblem(before, config)
-  if (problem !== undefined || mode === 'queue' || config.order === 'none') return problem
-  return {
-    field: 'order',
-    detail: 'order is "key", but the group is not a queue.',
-    hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
-  }
+  if (problem !== undefined || mode === 'queue') return problem
+  if (config.order !== 'none')
+    return {
+      field: 'order',
+      detail: 'order is "key", but the group is not a queue.',
+      hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
+    }
+  const field = (['concurrencyMax', 'ratePerSecond'] as const).find((name) => config[name] !== null)
+  return (
+    field && {
+      field,
+      detail: `${field} is set, but the group is not a queue. The members of an ordered group do not lease single records.`,
+      hint: 'Use a queue. With order "key", it keeps the records of each key in order.',
+    }
+  )
 }
 
 export function groupDifferences(
@@ -109,6 +157,9 @@ export const GROUP_LIMITS = {
   membersPerGroup: 1_000,
   membersPerShard: 100_000,
   openPerShard: 200_000,
+  /** Keys with so many records that most of them are not open yet. */
+  backlogsPerGroup: 1_000,
+  backlogsPerShard: 50_000,
   recordsPerDelivery: 1_000,
   /** Runs of consecutive offsets. A delivery's token lists them all, and must fit into a URL. */
   runsPerDelivery: 10,

@@ -1,3 +1,4 @@
+import { refillBacklogs } from './backlog-refills.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
 import { LagSamples } from './lag-samples.ts'
@@ -21,6 +22,7 @@ export class Coordinator {
     this.topicSync = new TopicSync(leadership)
     this.lagSamples = new LagSamples(leadership)
     new DeadLetters(leadership).start()
+    refillBacklogs(leadership)
     proposeTicks(leadership)
   }
 }

@@ -1,6 +1,6 @@
 // What a broker and a coordinator exchange about fetches. DESIGN.md explains the conversation.
 import type { Settled } from '../../types/consumer-groups.ts'
-import type { GroupMode } from '../../types/group-settings.ts'
+import type { GroupMode, LeaseTerms } from '../../types/group-settings.ts'
 import type { Lease, SettleCommand, WhyEmpty } from '../machine/commands.ts'
 import type { GroupKey } from './leadership.ts'
 
@@ -17,6 +17,7 @@ export interface Sender {
 export interface LeaseRequest {
   /** The same in all attempts of a fetch, so that they get the same delivery. */
   readonly request: string
+  readonly worker: string | undefined
   readonly limit: number
 }
 
@@ -31,6 +32,7 @@ export interface Granted extends Lease {
   readonly kind: 'granted'
   /** On the monotonic clock of the broker that holds this object. In a reply, it counts from the arrival of the call. */
   readonly endsMs: number
+  readonly terms: LeaseTerms
 }
 
 export type Outcome =

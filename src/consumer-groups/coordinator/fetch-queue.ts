@@ -1,4 +1,5 @@
 import type { Timer } from '../../time/clock.ts'
+import { GROUP_LIMITS, termsOf } from '../../types/group-settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
 import type { Group } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
@@ -11,6 +12,10 @@ import { recordTrims } from './topic-sync.ts'
 
 /** The pause before the next lease, if the keys of new records cannot be read. */
 const UNREADABLE_PAUSE_MS = 250
+/** A fetch looks this often for a free key among further records, and then lets the others take their turn. */
+const KEY_SEARCHES_MAX = 8
+/** The smallest share of a backlog that is too long to count. Smaller deliveries would only cost more entries. */
+const BACKLOG_SHARE_MIN = 100
 
 interface Waiter {
   readonly timer: Timer
@@ -82,8 +87,8 @@ export class FetchQueue {
   }
 
   /** Calls `resolve` once, unless the returned function withdraws the fetch first. */
-  wait({ request, limit }: LeaseRequest, waitMs: number, resolve: Waiter['resolve']): () => void {
-    const place = this.#places.get(request) ?? { request, limit, waiters: new Set() }
+  wait({ request, worker, limit }: LeaseRequest, waitMs: number, resolve: Waiter['resolve']): () => void {
+    const place = this.#places.get(request) ?? { request, worker, limit, waiters: new Set() }
     const timeOut = async () => {
       await this.#leasing.get(request)?.catch(ignoreExpected)
       if (this.#remove(place, waiter)) resolve(this.empty())
@@ -133,14 +138,16 @@ export class FetchQueue {
     const available = this.availability()
     if (available.records > 0 && at < this.#pausedUntilAt) return this.#alarm.setIn(this.#pausedUntilAt - at)
     this.recordTrims()
+    const share = this.#share(available)
     let needsRecords = false
     for (const place of this.#places.values()) {
       if (this.#leasing.has(place.request)) continue
       needsRecords = !this.hasSpare(available)
       if (needsRecords) break
-      this.lease(place).catch((error: unknown) => {
+      const { request, worker, limit } = place
+      this.lease({ request, worker, limit: Math.min(limit, share) }).catch((error: unknown) => {
         ignoreExpected(error)
-        this.#resolve(place.request, RETRY)
+        this.#resolve(request, RETRY)
       })
     }
     if (available.why === 'paused' || available.why === 'owned-by-members') this.ranges.unwatch(this.wake)
@@ -149,11 +156,18 @@ export class FetchQueue {
     else this.#alarm.setIn(available.retryAt - at)
   }
 
-  async #propose({ request, limit }: LeaseRequest): Promise<Granted | undefined> {
+  /** Spreads a burst over the waiting workers. Otherwise the first could take it all, while the others stay idle. */
+  #share({ records }: Availability): number {
+    if (this.#group.mode === 'ordered') return Infinity
+    const share = Math.ceil((records - this.#reserved) / Math.max(1, this.#places.size - this.#leasing.size))
+    return Math.max(share, records < GROUP_LIMITS.recordsPerDelivery ? 1 : BACKLOG_SHARE_MIN)
+  }
+
+  async #propose({ request, worker, limit }: LeaseRequest): Promise<Granted | undefined> {
     const leadership = this.#leadership
     const group = this.#group
     const isKeyed = group.config.order === 'key'
-    for (let keyCount = this.#reserved + 2 * limit; ; keyCount *= 8) {
+    for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
       const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }
       const usable = usableLogs(leadership, group, this.ranges.known(), demand)
@@ -161,15 +175,16 @@ export class FetchQueue {
       if (logs.length === 0 && usable.length > 0)
         this.#pausedUntilAt = leadership.time.atMs() + UNREADABLE_PAUSE_MS
       const toClockMs = leadership.time.toClockMs()
-      const result = await leadership.submit({ kind: 'lease', group: group.id, request, limit, logs })
+      const result = await leadership.submit({ kind: 'lease', group: group.id, request, worker, limit, logs })
       if (!('why' in result)) {
-        const granted: Granted = { kind: 'granted', endsMs: result.expiresAt + toClockMs, ...result }
+        const endsMs = result.expiresAt + toClockMs
+        const granted: Granted = { kind: 'granted', endsMs, terms: termsOf(group.config), ...result }
         this.#resolve(request, granted)
         return granted
       }
       // If the lease has skipped records of busy keys, later records may have other keys.
       const hasSkipped = isKeyed && this.#positionSum() > before
-      if (!hasSkipped || this.availability().records === 0) return undefined
+      if (!hasSkipped || search === KEY_SEARCHES_MAX || this.availability().records === 0) return undefined
     }
   }
 

@@ -1,6 +1,7 @@
 // Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
 import { crc32 } from 'node:zlib'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
+import type { StoredRecord } from '../../types/record.ts'
 import { endOf } from '../consumed/record-reader.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, unreadCount } from '../machine/policy.ts'
@@ -53,8 +54,8 @@ export async function withKeys(
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
       const batch = await host.reader.batchAt(topic, log.partition, offset).catch(ignoreExpected)
       if (batch === undefined) break
-      for (const { key } of batch.records.slice(offset - batch.baseOffset, end - batch.baseOffset))
-        hashes.push(key === undefined ? null : crc32(key))
+      for (const record of batch.records.slice(offset - batch.baseOffset, end - batch.baseOffset))
+        hashes.push(keyHash(record))
       offset = endOf(batch)
       bytes += batch.byteLength
     }
@@ -62,4 +63,8 @@ export async function withKeys(
     if (hashes.length > 0) keyed.push({ ...log, keys: { from, hashes } })
   }
   return keyed
+}
+
+export function keyHash({ key }: StoredRecord): number | null {
+  return key === undefined ? null : crc32(key)
 }

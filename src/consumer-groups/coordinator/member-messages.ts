@@ -45,7 +45,7 @@ export interface MemberReply {
   readonly states: readonly MemberState[]
 }
 
-export interface Joined extends MemberReply, Pick<MemberView, 'paused' | 'leaseMs'> {
+export interface Joined extends MemberReply, Pick<MemberView, 'paused' | 'leaseMs' | 'timeoutMs'> {
   readonly group: number
 }
 
@@ -57,5 +57,5 @@ export function digestOf(state: MemberState): number {
     own.isBackingOff,
     own.releaseInMs === undefined,
   ])
-  return crc32(JSON.stringify([state.paused, state.leaseMs, partitions]))
+  return crc32(JSON.stringify([state.paused, state.leaseMs, state.timeoutMs, partitions]))
 }

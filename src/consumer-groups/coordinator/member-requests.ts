@@ -1,7 +1,7 @@
 import { groupConfigDiffers, SynodError } from '../../errors.ts'
 import { Waiters } from '../../time/waiters.ts'
 import type { MemberCommit } from '../../types/consumer-groups.ts'
-import { groupDifferences } from '../../types/group-settings.ts'
+import { groupDifferences, termsOf } from '../../types/group-settings.ts'
 import type { MemberInstance } from '../machine/commands.ts'
 import { hasCode } from './errors.ts'
 import type { GroupKey, Leadership } from './leadership.ts'
@@ -37,13 +37,13 @@ export class MemberRequests {
     })
   }
 
-  async join(key: GroupKey, member: MemberInstance): Promise<Joined> {
+  async join(key: GroupKey, member: MemberInstance, isResumed: boolean): Promise<Joined> {
     const { group } = await this.#leadership.reach(key)
     if (group.mode !== 'ordered')
       throw groupConfigDiffers(group.name, groupDifferences({ mode: 'ordered' }, group))
     const id = { ...member, group: group.id }
     try {
-      await this.#leadership.submit({ kind: 'join', ...id })
+      await this.#leadership.submit({ kind: 'join', ...id, isResumed })
     } catch (error) {
       // Another join got between two attempts of this one. The state says whether that is final.
       if (!hasCode(error, 'member-fenced')) throw error
@@ -53,7 +53,7 @@ export class MemberRequests {
       ...(await this.#reply([id], 0)),
       group: group.id,
       paused: group.paused,
-      leaseMs: group.config.leaseMs,
+      ...termsOf(group.config),
     }
   }
 
@@ -93,8 +93,8 @@ export class MemberRequests {
     return fenced
   }
 
-  async leave({ group, ...member }: MemberId): Promise<void> {
-    await this.#leadership.submit({ kind: 'leave', group, members: [member], why: 'left' })
+  async leave({ group, ...member }: MemberId, why: 'left' | 'draining'): Promise<void> {
+    await this.#leadership.submit({ kind: 'leave', group, members: [member], why })
   }
 
   /** An administrator removes a member in order not to wait for its lease. Error: 'not-found'. */

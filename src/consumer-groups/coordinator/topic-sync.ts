@@ -65,7 +65,7 @@ export function recordTrims(
 ): Promise<unknown> | undefined {
   const logs = known.filter(({ partition, start }) => {
     const own = group.partitions[partition]
-    return own !== undefined && start > own.start && (start > own.next || group.open > 0)
+    return own !== undefined && start > own.start && (start > own.next || group.open + group.backlogCount > 0)
   })
   return logs.length === 0 ? undefined : leadership.submit({ kind: 'trim', group: group.id, logs })
 }

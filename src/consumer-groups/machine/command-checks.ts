@@ -47,7 +47,7 @@ const member = text(GROUP_LIMITS.memberBytes)
 const RECORD = { partition: natural, offset: natural }
 const POSITION = { partition: natural, nextOffset: natural }
 const CLAIM = { partition: natural, fence: natural }
-const FAILURE = { delayMs: duration, reason: optional(text(Infinity)) }
+const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag }
 const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
 
 const records = list(object(RECORD))
@@ -90,6 +90,7 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
   recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
   lease: {
     request,
+    worker: optional(member),
     limit: integer(1, Infinity),
     logs: list(object({ ...LOG, end: natural, keys: optional(keys) })),
   },
@@ -100,21 +101,25 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
     nack: optional(list(object({ ...RECORD, ...FAILURE }))),
     release: optional(runs(NAMED_RECORDS_MAX)),
     rest: optional(object({ ...FAILURE, as: oneOf('done', 'failed', 'released', 'abandoned') })),
+    delayMs: duration,
     extend: flag,
     unlessRepeated: flag,
   },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
-  join: { member, instance: request },
+  refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
+  join: { member, instance: request, isResumed: flag },
   leave: {
     members: list(object({ member, instance: request })),
-    why: oneOf('left', 'expired', 'removed'),
+    why: oneOf('left', 'expired', 'removed', 'draining'),
     silentMs: duration,
   },
   commit: {
     member,
     positions: optional(list(object({ ...CLAIM, ...POSITION, logStart: optional(natural) }))),
-    failed: optional(list(object({ ...CLAIM, ...RECORD, ...FAILURE }))),
+    failed: optional(list(object({ ...CLAIM, ...RECORD, ...FAILURE, isReleased: flag }))),
     release: optional(list(object(CLAIM))),
+    extend: optional(list(object(CLAIM))),
+    silent: optional(list(object({ ...CLAIM, endOffset: natural, isAlone: oneOf(true, false) }))),
   },
 }
 

@@ -63,13 +63,14 @@ export interface DeleteCommand extends ToGroup<'delete'> {
 export interface LeaseCommand extends ToGroup<'lease'> {
   /** A repetition returns the records that the delivery still holds. */
   readonly request: string
+  readonly worker?: string | undefined
   readonly limit: number
   /** New records come only from these partitions. */
   readonly logs: readonly LogRange[]
 }
 
 /** Works in both modes. If a record is named twice, `nack` wins over `release`, and `release` over `ack`. */
-export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend'> {
+export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
   readonly delivery: number
   /** The records that the client received, from its token. Named records outside them are reported as lost. */
   readonly runs: readonly Run[]
@@ -78,6 +79,22 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
   readonly release?: readonly Run[] | undefined
   /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
   readonly unlessRepeated?: boolean | undefined
+}
+
+/** Opens the next records of a key's backlog. */
+export interface RefillCommand extends ToGroup<'refill'> {
+  readonly partition: number
+  readonly key: number
+  /** The start of the backlog. A repetition has no effect, because that has moved. */
+  readonly from: number
+  readonly to: number
+  /** All offsets of the key from `from` up to `to`, ascending. */
+  readonly offsets: readonly number[]
+}
+
+export interface JoinCommand extends ToGroup<'join'>, MemberInstance {
+  /** The process of the previous instance is back, so its silence was no crash. */
+  readonly isResumed?: boolean | undefined
 }
 
 export interface UnparkCommand extends ToGroup<'unpark'> {
@@ -91,9 +108,9 @@ export interface LeaveCommand extends ToGroup<'leave'> {
   /**
    * `left`: the member has stopped, so its partitions are free at once. `expired`: the same, unless a longer lease from
    * before a change of `leaseMs` may still run. `removed`: the member may still work, so its partitions stay blocked
-   * until its lease ends or a `left` follows.
+   * until its lease ends or a `left` follows. `draining`: it stays until `left`, and is asked to release all partitions.
    */
-  readonly why: 'left' | 'expired' | 'removed'
+  readonly why: 'left' | 'expired' | 'removed' | 'draining'
   /** For `removed`: the time since the last heartbeat, which shortens the wait. */
   readonly silentMs?: number | undefined
 }
@@ -117,7 +134,8 @@ export type GroupCommand =
   | UnparkCommand
   | LeaveCommand
   | CommitCommand
-  | (ToGroup<'join'> & MemberInstance)
+  | RefillCommand
+  | JoinCommand
   | (ToGroup<'grow'> & { readonly partitions: number })
   | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
 
@@ -139,7 +157,7 @@ export interface Lease {
   readonly seekFences: readonly number[]
   /** For each record, in the order of `runs`. */
   readonly attempts: readonly number[]
-  /** The only record may be killing its workers, or is at its last attempt. */
+  /** The only record may be killing its workers. */
   readonly isIsolated: boolean
   /** An earlier command created the delivery, so another call may have handed it to the client. */
   readonly isRepeat: boolean
@@ -154,6 +172,7 @@ export interface Results {
   deleteTopic: Empty
   grow: Empty
   trim: Empty
+  refill: Empty
   tick: Empty
   recover: Empty
   lease: Lease | { readonly why: WhyEmpty }

@@ -1,10 +1,10 @@
 import type { Claim } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
-import type { CommitCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
+import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
 import { rebalance } from './rebalance.ts'
 import type { ShardState } from './shard-state.ts'
-import type { Group, Partition } from './state.ts'
+import { sortedPartitions, type Group, type Partition } from './state.ts'
 
 const FORMER_INSTANCES_MAX = 4
 
@@ -18,7 +18,10 @@ export class Membership {
     this.#partitions = partitions
   }
 
-  join(group: Group, { member: name, instance }: MemberInstance): ResultOf<'join'> {
+  join(
+    group: Group,
+    { member: name, instance, isResumed }: Omit<JoinCommand, 'kind' | 'group'>,
+  ): ResultOf<'join'> {
     const state = this.#state
     if (group.mode !== 'ordered')
       return {
@@ -36,22 +39,28 @@ export class Membership {
 
     known.former = [...known.former, known.instance].slice(-FORMER_INSTANCES_MAX)
     known.instance = instance
+    if (known.isDraining) this.#partitions.unbalanced.add(group)
+    known.isDraining = undefined
     state.save(known)
     state.reassigned.add(group)
-    for (const partition of group.partitions)
-      if (partition.owner === name) this.#partitions.raiseFence(partition, 'assigned')
+    for (const partition of sortedPartitions(known)) {
+      if (isResumed !== true) this.#partitions.countSilence(partition)
+      this.#partitions.raiseFence(partition, 'assigned')
+    }
     return {}
   }
 
   leave(group: Group, { members, why, silentMs = 0 }: LeaveCommand): ResultOf<'leave'> {
     const state = this.#state
+    if (why === 'draining') return this.#drain(group, members)
     const stopsAt = { left: 0, expired: group.longLeaseEndsAt, removed: this.leaseEndsAt(group, silentMs) }[
       why
     ]
     for (const leaving of members) {
       const member = group.members.get(leaving.member)
       if (member?.instance !== leaving.instance) continue
-      for (const partition of member.partitions) {
+      for (const partition of sortedPartitions(member)) {
+        if (why === 'expired') this.#partitions.countSilence(partition)
         if (stopsAt > state.now) this.#partitions.block(partition, holderName(leaving), stopsAt)
         else this.#partitions.free(partition)
       }
@@ -68,7 +77,7 @@ export class Membership {
 
   commit(
     group: Group,
-    { member, positions = [], failed = [], release = [] }: CommitCommand,
+    { member, positions = [], failed = [], release = [], extend = [], silent = [] }: CommitCommand,
   ): ResultOf<'commit'> {
     const partitions = this.#partitions
     const fenced = new Set<number>()
@@ -89,11 +98,20 @@ export class Membership {
       const partition = claimed(failure)
       if (partition === undefined || failure.offset < partition.next) continue
       partitions.commit(partition, failure.offset)
-      partitions.fail(partition, { ...failure, as: 'failed' })
+      partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
       // A repetition then has a stale fence, so the failure counts once.
       partitions.raiseFence(partition, 'failed')
     }
     for (const partition of released) if (partition !== undefined) partitions.free(partition)
+    for (const partition of extend.map(claimed))
+      if (partition?.releaseBy !== undefined)
+        partitions.setReleaseBy(partition, Math.max(partition.releaseBy, this.leaseEndsAt(group)))
+    for (const { endOffset, isAlone, ...claim } of silent) {
+      const partition = claimed(claim)
+      if (partition === undefined || endOffset <= partition.next) continue
+      partition.silence = { endOffset, isAlone }
+      this.#state.save(partition)
+    }
     return { fenced: [...fenced] }
   }
 
@@ -115,6 +133,17 @@ export class Membership {
       this.#state.reassigned.add(group)
       unbalanced.delete(group)
     }
+  }
+
+  #drain(group: Group, members: readonly MemberInstance[]): ResultOf<'leave'> {
+    for (const { member: name, instance } of members) {
+      const member = group.members.get(name)
+      if (member?.instance !== instance) continue
+      member.isDraining = true
+      this.#state.save(member)
+      this.#partitions.unbalanced.add(group)
+    }
+    return {}
   }
 
   #add(group: Group, name: string, instance: string): ResultOf<'join'> {

@@ -8,13 +8,13 @@ export interface OpenRecord {
   /** That delivery gave the record back, so it can no longer acknowledge it. After a mere expiry it still can. */
   readonly isReturned: boolean
   readonly attempts: number
-  /** Attempts that ended without a response. */
+  /** Attempts that ended without a response, since the last one that was reported as failed. */
   readonly expiries: number
   /** Waiting: when it is due, in shard time. Parked: since when, in epoch milliseconds. */
   readonly time: number
   /** The hash of its key, with `order: key`. */
   readonly key: number | undefined
-  /** Parked only. */
+  /** Why the last attempt failed. */
   readonly reason: string | undefined
 }
 
@@ -56,6 +56,14 @@ export class OpenRecords {
 
   isKeyBusy(key: number): boolean {
     return this.#lanes.has(key)
+  }
+
+  isKeyLeased(key: number): boolean {
+    return this.#lanes.get(key)?.isLeased ?? false
+  }
+
+  waitingCountOf(key: number): number {
+    return this.#lanes.get(key)?.waiting.length ?? 0
   }
 
   /** Ascending. */

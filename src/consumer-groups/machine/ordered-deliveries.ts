@@ -4,8 +4,9 @@ import type { OrderedPartitions } from './ordered-partitions.ts'
 import {
   available,
   countOutcome,
-  EXPIRED,
+  expiryOf,
   inTurn,
+  leaseEndAt,
   needsIsolation,
   unavailable,
   unreadCount,
@@ -43,7 +44,7 @@ export class OrderedDeliveries {
     return isReady ? unreadCount(group, log) : 0
   }
 
-  lease(group: Group, { request, limit, logs }: LeaseCommand): Delivery | undefined {
+  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
     const state = this.#state
     const log = inTurn(group, logs).find((each) => this.leasableCount(group, each, state.now) > 0)
     if (log === undefined) return undefined
@@ -55,8 +56,19 @@ export class OrderedDeliveries {
     partition.leaseEnd = partition.next + count
     state.passTurn(partition)
     const runs = [[partition.index, partition.next, count] as const]
-    const expiresAt = state.now + group.config.leaseMs
-    return { kind: 'delivery', group, id: partition.fence, request, runs, isIsolated, expiresAt }
+    const { now } = state
+    const expiresAt = leaseEndAt(group.config, now, now)
+    return {
+      kind: 'delivery',
+      group,
+      id: partition.fence,
+      request,
+      runs,
+      isIsolated,
+      leasedAt: now,
+      worker,
+      expiresAt,
+    }
   }
 
   held(delivery: Delivery): RecordId[] {
@@ -93,7 +105,7 @@ export class OrderedDeliveries {
 
   expire(delivery: Delivery): void {
     const partition = partitionOf(delivery)
-    this.#partitions.fail(partition, EXPIRED)
+    this.#partitions.fail(partition, expiryOf(delivery))
     if (!delivery.isIsolated && needsIsolation(delivery.group.config, partition))
       partition.isolateBelow = partition.leaseEnd
     this.#partitions.free(partition)
@@ -121,7 +133,7 @@ export class OrderedDeliveries {
       this.#partitions.raiseFence(partition, 'failed')
       return false
     }
-    if (outcome.as === 'released' || offset !== partition.next) countOutcome(partition.group, outcome)
+    if (offset !== partition.next) countOutcome(partition.group, outcome)
     else this.#partitions.fail(partition, outcome)
     return true
   }

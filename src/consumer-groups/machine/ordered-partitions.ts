@@ -1,5 +1,13 @@
 import { UNTRIED } from './open-records.ts'
-import { backoffMs, countOutcome, isExhausted, storedReason } from './policy.ts'
+import {
+  backoffMs,
+  countOutcome,
+  EXPIRED,
+  expiryDelayMs,
+  isExhausted,
+  needsIsolation,
+  storedReason,
+} from './policy.ts'
 import type { Outcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Group, Member, Partition } from './state.ts'
@@ -24,6 +32,7 @@ export class OrderedPartitions {
     partition.fence = ++this.#state.serial
     partition.cause = cause
     partition.leaseEnd = 0
+    partition.silence = undefined
     this.#saveAndNotify(partition)
   }
 
@@ -63,26 +72,45 @@ export class OrderedPartitions {
     this.#moveTo(partition, next)
   }
 
-  /** Counts a failed attempt of the record at the position. Without room to park it, the record keeps being retried. */
+  /** Ends an unsuccessful attempt of the record at the position. Without room to park it, the record keeps being retried. */
   fail(partition: Partition, outcome: Outcome): void {
     const state = this.#state
-    const { group, next } = partition
+    const { group, index, next } = partition
     const attempts = partition.attempts + 1
     const reason = storedReason(outcome)
     countOutcome(group, outcome)
     if (next < partition.start) return this.skipTo(partition, partition.start)
-    if (isExhausted(group.config, attempts) && state.room(group) > 0) {
+    if (outcome.as === 'released') return this.#holdBack(partition, outcome.delayMs ?? 0)
+    if ((outcome.park === true || isExhausted(group.config, attempts)) && state.room(group) > 0) {
       state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
       return this.#moveTo(partition, next + 1)
     }
+    const id = { partition: index, offset: next }
     partition.attempts = attempts
     partition.reason = reason
-    if (outcome.as === 'abandoned') partition.expiries++
-    else {
-      const delayMs = outcome.delayMs ?? (attempts === 1 ? 0 : backoffMs(group.config, attempts - 1))
-      partition.retryAt = delayMs > 0 ? state.now + delayMs : undefined
-    }
-    state.save(partition)
+    partition.expiries = outcome.as === 'abandoned' ? partition.expiries + 1 : 0
+    if (outcome.as === 'abandoned')
+      this.#holdBack(partition, expiryDelayMs(group.config, partition.expiries, id))
+    else
+      this.#holdBack(
+        partition,
+        outcome.delayMs ?? (attempts === 1 ? 0 : backoffMs(group.config, attempts - 1, id)),
+      )
+  }
+
+  /**
+   * The owner will not return. If it held records, the one at the position loses an attempt. That may be the wrong one,
+   * because acks can get lost in a crash, or the cause can be in another partition. So only a record that was alone is parked.
+   */
+  countSilence(partition: Partition): void {
+    const { silence, group, next, attempts } = partition
+    if (silence === undefined) return
+    partition.silence = undefined
+    const isCounted = silence.isAlone || !isExhausted(group.config, attempts + 1)
+    if (isCounted) this.fail(partition, EXPIRED)
+    if (!isCounted || (partition.next === next && needsIsolation(group.config, partition)))
+      partition.isolateBelow = Math.max(partition.isolateBelow ?? 0, silence.endOffset)
+    this.#state.save(partition)
   }
 
   seek(partition: Partition, offset: number): void {
@@ -111,8 +139,16 @@ export class OrderedPartitions {
   deadlinePassed(partition: Partition): void {
     const { now } = this.#state
     if ((partition.retryAt ?? Infinity) <= now) partition.retryAt = undefined
-    if ((partition.releaseBy ?? Infinity) <= now) this.free(partition)
+    if ((partition.releaseBy ?? Infinity) <= now) {
+      this.countSilence(partition)
+      this.free(partition)
+    }
     this.#saveAndNotify(partition)
+  }
+
+  #holdBack(partition: Partition, delayMs: number): void {
+    partition.retryAt = delayMs > 0 ? this.#state.now + delayMs : undefined
+    this.#state.save(partition)
   }
 
   #removeHolder(partition: Partition): void {
@@ -121,6 +157,7 @@ export class OrderedPartitions {
     if (delivery !== undefined) this.#state.removeDelivery(delivery)
     if (owner !== undefined) group.members.get(owner)!.partitions.delete(partition)
     partition.owner = undefined
+    partition.silence = undefined
     if (group.members.size > 0) this.unbalanced.add(group)
   }
 
@@ -131,6 +168,7 @@ export class OrderedPartitions {
     partition.expiries = 0
     partition.reason = undefined
     partition.retryAt = undefined
+    partition.silence = undefined
     this.#state.save(partition)
   }
 

@@ -1,18 +1,54 @@
 // Rules for leases and retries that both modes share.
 import { GROUP_LIMITS, type GroupConfig } from '../../types/group-settings.ts'
+import type { RecordId } from '../../types/group-status.ts'
 import type { LogRange, WhyEmpty } from './commands.ts'
 import type { Outcome } from './runs.ts'
-import type { Group } from './state.ts'
+import type { Delivery, Group } from './state.ts'
 import type { Availability } from './views.ts'
 
-const BACKOFF_MAX_MS = 300_000
 const EXPIRIES_BEFORE_ISOLATION = 2
+const JITTER = 0.25
+/** A worker that enforces `timeoutMs` itself starts its clock later. It must have stopped before the next one begins. */
+const TIMEOUT_GRACE_MS = 1_000
 
-export const EXPIRED: Outcome = { as: 'abandoned', reason: 'The lease expired.' }
+export const EXPIRED: Outcome = {
+  as: 'abandoned',
+  reason: 'The lease expired: the worker crashed, stood still or lost its connection.',
+}
 
-/** The delay before the given retry, counted from 1. */
-export function backoffMs({ retryMs }: GroupConfig, retry: number): number {
-  return Math.min(BACKOFF_MAX_MS, retryMs * (1 << Math.min(retry - 1, 20)))
+/** The delay before the given retry, counted from 1. The jitter keeps records that failed together from returning together. */
+export function backoffMs(
+  { retryMs, retryMaxMs }: GroupConfig,
+  retry: number,
+  { partition, offset }: RecordId,
+): number {
+  const delayMs = Math.min(Math.max(retryMs, retryMaxMs), retryMs * 2 ** Math.min(retry - 1, 30))
+  // Multiples of the golden ratio spread evenly, and are the same on every replica.
+  const spread = (Math.imul(offset + 7_919 * partition + 104_729 * retry, 0x9e3779b1) >>> 0) / 2 ** 32
+  return Math.floor(delayMs * (1 + JITTER * spread))
+}
+
+/** One expiry is usually the worker's fault. A record that keeps killing its workers must leave them time for others. */
+export function expiryDelayMs(config: GroupConfig, expiries: number, id: RecordId): number {
+  return expiries < EXPIRIES_BEFORE_ISOLATION ? 0 : backoffMs(config, expiries - 1, id)
+}
+
+/** The end of a lease that begins or is extended `now`. */
+export function leaseEndAt(config: GroupConfig, leasedAt: number, now: number): number {
+  return Math.min(now + config.leaseMs, timeoutAt(config, leasedAt))
+}
+
+/** What the end of its lease means for the records of a delivery. */
+export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): Outcome {
+  if (expiresAt < timeoutAt(config, leasedAt)) return EXPIRED
+  return {
+    as: 'failed',
+    reason: `The attempt took longer than the group's timeoutMs of ${config.timeoutMs}.`,
+  }
+}
+
+function timeoutAt({ timeoutMs }: GroupConfig, leasedAt: number): number {
+  return leasedAt + (timeoutMs ?? Infinity) + TIMEOUT_GRACE_MS
 }
 
 export function isExhausted({ attemptsMax }: GroupConfig, attempts: number): boolean {
@@ -23,7 +59,7 @@ export function isExhausted({ attemptsMax }: GroupConfig, attempts: number): boo
 export function needsIsolation(config: GroupConfig, past: { attempts: number; expiries: number }): boolean {
   return (
     past.expiries >= EXPIRIES_BEFORE_ISOLATION ||
-    (past.attempts > 0 && isExhausted(config, past.attempts + 1))
+    (past.expiries > 0 && isExhausted(config, past.attempts + 1))
   )
 }
 

@@ -1,4 +1,5 @@
 // Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
+import { termsOf } from '../../types/group-settings.ts'
 import type {
   GroupInfo,
   GroupStatus,
@@ -7,7 +8,7 @@ import type {
   RecordId,
 } from '../../types/group-status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
-import { newPartition, type Group, type Member, type Partition } from './state.ts'
+import { newPartition, sortedPartitions, type Group, type Partition } from './state.ts'
 import type { MemberView, PartitionView } from './views.ts'
 
 /** A seek that is still waiting already shows as the position. */
@@ -32,12 +33,14 @@ export function memberView(
     fence: partition.fence,
     nextOffset: partition.next,
     attempt: partition.attempts + 1,
+    isolateBelow: partition.isolateBelow,
     seekFence: partition.seekFence,
     cause: partition.cause,
     releaseInMs: releaseInMs(partition, at),
+    releaseBy: partition.releaseBy,
     isBackingOff: partition.retryAt !== undefined,
   }))
-  return { paused: group.paused, leaseMs: group.config.leaseMs, partitions }
+  return { paused: group.paused, ...termsOf(group.config), partitions }
 }
 
 /** The oldest member comes first. */
@@ -67,6 +70,10 @@ export function partitionView(
     lag++
     oldestOffset = Math.min(oldestOffset, offset)
   }
+  for (const { from, count } of partition.backlogs?.values() ?? []) {
+    lag += count
+    oldestOffset = Math.min(oldestOffset, Math.max(from, start))
+  }
   const { leased = 0, waiting = 0, parked = 0 } = records?.counts ?? {}
   const hasOrderedLease =
     partition.leaseEnd > next && [...group.deliveries.values()].some(({ id }) => id === partition.fence)
@@ -77,7 +84,7 @@ export function partitionView(
     lag: log && lag,
     oldestOffset: lag > 0 ? oldestOffset : undefined,
     owner: partition.owner,
-    releaseInMs: releaseInMs(partition, at),
+    releaseInMs: group.mode === 'ordered' ? releaseInMs(partition, at) : undefined,
     stuck: attempts > 0 ? { attempts, reason } : undefined,
     leased: hasOrderedLease ? partition.leaseEnd - next : leased,
     waiting,
@@ -104,7 +111,7 @@ export function parkedRecords(
 
 /** The most frequent kind of open record. `key` means that they wait for another record of their key. */
 export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
-  const counts = { leased: 0, waiting: 0, parked: group.parked, key: 0 }
+  const counts = { leased: 0, waiting: 0, parked: group.parked, key: group.backlogCount }
   for (const { records } of group.partitions) {
     if (records === undefined) continue
     counts.leased += records.counts.leased
@@ -112,10 +119,6 @@ export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
     counts.key += records.counts.waiting - records.ready.size
   }
   return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
-}
-
-function sortedPartitions(member: Member): Partition[] {
-  return [...member.partitions].sort((a, b) => a.index - b.index)
 }
 
 function releaseInMs({ releaseBy }: Partition, at: number): number | undefined {

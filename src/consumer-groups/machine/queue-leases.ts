@@ -1,7 +1,8 @@
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
 import type { LeaseCommand, LogRange, Run } from './commands.ts'
+import type { KeyBacklogs } from './key-backlogs.ts'
 import { UNTRIED, type OpenRecord } from './open-records.ts'
-import { available, inTurn, needsIsolation, unavailable, unreadCount } from './policy.ts'
+import { available, inTurn, leaseEndAt, needsIsolation, unavailable, unreadCount } from './policy.ts'
 import { appendToRuns } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, Group, Partition } from './state.ts'
@@ -9,21 +10,28 @@ import type { Availability } from './views.ts'
 
 /** Other groups make room in a full shard, which does not show as a change of the blocked group. */
 const FULL_SHARD_POLL_MS = 1_000
+/** Unused time that `ratePerSecond` makes up for, because workers do not ask at exact moments. */
+const RATE_SLACK_MS = 100
+/** An attempt that is due exactly now must not be lost to floating-point error. */
+const ROUNDING = 0.01
 
 /** A delivery while its records are chosen. */
 interface Draft {
   readonly id: number
   readonly runs: Run[]
   remaining: number
+  count: number
   isIsolated: boolean
 }
 
-/** Chooses the records that a worker of a queue gets: first the retries that are due, then new records. */
+/** Chooses the records that a worker of a queue gets: retries that are due, and new records. */
 export class QueueLeases {
   readonly #state: ShardState
+  readonly #backlogs: KeyBacklogs
 
-  constructor(state: ShardState) {
+  constructor(state: ShardState, backlogs: KeyBacklogs) {
     this.#state = state
+    this.#backlogs = backlogs
   }
 
   availability(group: Group, logs: readonly LogRange[], at: number): Availability {
@@ -35,7 +43,7 @@ export class QueueLeases {
       if (first <= at) due += partition.records!.ready.countDue(at, GROUP_LIMITS.recordsPerDelivery - due)
     }
     let unread = 0
-    let room = this.#state.room(group)
+    let room = this.#state.roomForNew(group)
     for (const log of logs) {
       const partition = group.partitions[log.partition]
       const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
@@ -44,21 +52,44 @@ export class QueueLeases {
       if (count > 0 && partition?.records !== undefined && log.start > partition.start) room ||= 1
     }
     const count = due + Math.min(unread, room)
-    if (count > 0) return available(count)
+    const allowed = allowedCount(group, at)
+    if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
+    if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
     if (unread === 0) return unavailable('no-records', retryAt)
-    const isShardFull = group.open < group.config.openMax
+    const isShardFull = group.open + group.backlogCount < group.config.openMax
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
   }
 
-  lease(group: Group, { request, limit, logs }: LeaseCommand): Delivery | undefined {
+  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
     const state = this.#state
-    const draft: Draft = { id: state.serial + 1, runs: [], remaining: limit, isIsolated: false }
-    this.#addRetries(draft, group)
+    const { now } = state
+    const wanted = Math.min(limit, allowedCount(group, now))
+    const draft: Draft = { id: state.serial + 1, runs: [], remaining: wanted, count: 0, isIsolated: false }
+    if (!group.isNewFirst) this.#addRetries(draft, group)
+    const retryCount = draft.count
     for (const log of inTurn(group, logs)) this.#addNew(draft, group.partitions[log.partition]!, log)
-    const { runs, isIsolated } = draft
-    if (runs.length === 0) return undefined
-    const expiresAt = state.now + group.config.leaseMs
-    return { kind: 'delivery', group, id: ++state.serial, request, runs, isIsolated, expiresAt }
+    const hasNew = draft.count > retryCount
+    if (group.isNewFirst) this.#addRetries(draft, group)
+    const { runs, count, isIsolated } = draft
+    if (count === 0) return undefined
+    // Otherwise records that keep coming back could occupy all workers.
+    const isNewFirst = !hasNew && draft.remaining === 0
+    if (isNewFirst !== group.isNewFirst || group.config.ratePerSecond !== null) state.save(group)
+    group.isNewFirst = isNewFirst
+    if (group.config.ratePerSecond !== null)
+      group.rateAt = rateStartAt(group, now) + count * intervalMs(group)
+    const expiresAt = leaseEndAt(group.config, now, now)
+    return {
+      kind: 'delivery',
+      group,
+      id: ++state.serial,
+      request,
+      runs,
+      isIsolated,
+      leasedAt: now,
+      worker,
+      expiresAt,
+    }
   }
 
   #addRetries(draft: Draft, group: Group): void {
@@ -84,15 +115,14 @@ export class QueueLeases {
     if (partition.seekTo !== undefined) return
     const state = this.#state
     const { group, next: first } = partition
-    const stop = Math.min(end, first + state.room(group))
     const keyless = leased(UNTRIED, draft)
     let offset = first
-    for (; offset < stop && draft.remaining > 0; offset++) {
+    for (; offset < end && draft.remaining > 0 && state.roomForNew(group) > 0; offset++) {
       // The position may have moved since the coordinator read the keys.
       const key = group.config.order === 'key' ? keys?.hashes[offset - keys.from] : null
       if (key === undefined) break
-      if (key !== null && partition.records?.isKeyBusy(key) === true)
-        state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
+      if (key !== null && this.#backlogs.isBusy(partition, key))
+        this.#backlogs.enqueue(partition, offset, key)
       else if (add(draft, partition, offset))
         state.setRecord(partition, offset, key === null ? keyless : { ...keyless, key })
       else break
@@ -104,6 +134,26 @@ export class QueueLeases {
   }
 }
 
+/** How many more records `concurrencyMax` and `ratePerSecond` allow. */
+function allowedCount(group: Group, at: number): number {
+  const { concurrencyMax, ratePerSecond } = group.config
+  const free = concurrencyMax === null ? Infinity : concurrencyMax - group.leased
+  const due =
+    ratePerSecond === null
+      ? Infinity
+      : Math.floor((at - rateStartAt(group, at)) / intervalMs(group) + ROUNDING) + 1
+  return Math.max(0, Math.min(free, due))
+}
+
+function intervalMs({ config }: Group): number {
+  return 1_000 / config.ratePerSecond!
+}
+
+/** The slack covers only whole attempts, so a low rate keeps its distances exactly. */
+function rateStartAt(group: Group, at: number): number {
+  return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
+}
+
 function firstDueAt({ records, seekTo }: Partition): number {
   return (seekTo === undefined ? records?.ready.firstMs : undefined) ?? Infinity
 }
@@ -111,6 +161,7 @@ function firstDueAt({ records, seekTo }: Partition): number {
 function add(draft: Draft, partition: Partition, offset: number): boolean {
   const fits = appendToRuns(draft.runs, partition.index, offset, GROUP_LIMITS.runsPerDelivery)
   draft.remaining = fits ? draft.remaining - 1 : 0
+  draft.count += Number(fits)
   return fits
 }
 

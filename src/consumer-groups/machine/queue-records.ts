@@ -1,7 +1,16 @@
 import type { RecordId } from '../../types/group-status.ts'
 import type { Results, SettleCommand } from './commands.ts'
+import type { KeyBacklogs } from './key-backlogs.ts'
 import type { OpenRecord } from './open-records.ts'
-import { backoffMs, countOutcome, EXPIRED, isExhausted, storedReason } from './policy.ts'
+import {
+  backoffMs,
+  countOutcome,
+  expiryDelayMs,
+  expiryOf,
+  isExhausted,
+  leaseEndAt,
+  storedReason,
+} from './policy.ts'
 import { recordsOf, verdictsOf, type Outcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, Group, Partition } from './state.ts'
@@ -9,9 +18,11 @@ import type { Delivery, Group, Partition } from './state.ts'
 /** Decides what happens to the leased records of a queue: acks, nacks, releases, expiries and seeks. */
 export class QueueRecords {
   readonly #state: ShardState
+  readonly #backlogs: KeyBacklogs
 
-  constructor(state: ShardState) {
+  constructor(state: ShardState, backlogs: KeyBacklogs) {
     this.#state = state
+    this.#backlogs = backlogs
   }
 
   held({ group, id, runs }: Delivery): RecordId[] {
@@ -39,8 +50,11 @@ export class QueueRecords {
       else if (this.settleRecord(group, command.delivery, id, outcome)) settled++
       else lost.push(id)
     }
-    const expiresAt = delivery && this.#endOrExtend(delivery, command)
-    if (command.extend === true && expiresAt === undefined) lost.push(...remaining)
+    if (delivery !== undefined) this.#afterReturns(delivery)
+    if (command.extend !== true) return { settled, lost, expiresAt: undefined }
+    const expiresAt = this.extend(group, command, remaining)
+    for (const id of remaining)
+      if (!isLeasedTo(find(group, id), command.delivery) || isSought(group, id)) lost.push(id)
     return { settled, lost, expiresAt }
   }
 
@@ -52,9 +66,9 @@ export class QueueRecords {
     outcome: Outcome,
   ): boolean {
     const partition = group.partitions[index]
-    if (partition === undefined || delivery <= partition.seekFence) return false
+    if (partition === undefined) return false
     const record = partition.records?.get(offset)
-    if (record === undefined) return offset < partition.next
+    if (record === undefined) return offset < partition.next && delivery > partition.seekFence
     if (record.delivery !== delivery) return false
     if (record.isReturned) return outcome.as !== 'done'
     if (outcome.as === 'done') {
@@ -68,12 +82,44 @@ export class QueueRecords {
     return record.state === 'leased'
   }
 
+  /** Returns the new end of the lease, unless the delivery has no record left to work on. */
+  extend(
+    group: Group,
+    { delivery: id, runs }: SettleCommand,
+    remaining: readonly RecordId[],
+  ): number | undefined {
+    const state = this.#state
+    const delivery = state.deliveryOf(group, id)
+    if (delivery !== undefined)
+      return this.held(delivery).some((record) => !isSought(group, record))
+        ? state.extend(delivery)
+        : undefined
+    // The worker was only late. Its work would be thrown away, although no other worker has begun it.
+    if (remaining.filter((record) => this.#revive(group, id, record)).length === 0) return undefined
+    const { now } = state
+    const expiresAt = leaseEndAt(group.config, now, now)
+    const request = `revived ${id}`
+    state.addDelivery({
+      kind: 'delivery',
+      group,
+      id,
+      request,
+      runs,
+      isIsolated: false,
+      leasedAt: now,
+      worker: undefined,
+      expiresAt,
+      wasRepeated: true,
+    })
+    return expiresAt
+  }
+
   expire(delivery: Delivery): void {
     const { group } = delivery
+    const outcome = expiryOf(delivery)
     for (const id of this.held(delivery))
-      this.retry(group.partitions[id.partition]!, id.offset, find(group, id)!, EXPIRED)
-    this.#state.removeDelivery(delivery)
-    this.#finishSeeks(delivery)
+      this.retry(group.partitions[id.partition]!, id.offset, find(group, id)!, outcome)
+    this.#afterReturns(delivery)
   }
 
   /** Ends an unsuccessful lease of a record. */
@@ -85,70 +131,112 @@ export class QueueRecords {
     countOutcome(group, outcome)
     if (offset < partition.start) {
       state.setRecord(partition, offset, undefined)
-      state.countLost(group, 1)
-    } else if (outcome.as === 'released') {
-      set({ state: 'waiting', time: state.now + (outcome.delayMs ?? 0), attempts: record.attempts - 1 })
-    } else if (isExhausted(group.config, record.attempts)) {
-      set({ state: 'parked', time: state.wallMs, reason: storedReason(outcome) })
-    } else if (outcome.as === 'abandoned') {
-      set({ state: 'waiting', time: state.now, expiries: record.expiries + 1 })
-    } else {
-      set({
-        state: 'waiting',
-        time: state.now + (outcome.delayMs ?? backoffMs(group.config, record.attempts)),
-      })
+      return state.countLost(group, 1)
     }
+    if (outcome.as === 'released')
+      return set({
+        state: 'waiting',
+        time: state.now + (outcome.delayMs ?? 0),
+        attempts: record.attempts - 1,
+      })
+    const past = {
+      reason: storedReason(outcome),
+      expiries: outcome.as === 'abandoned' ? record.expiries + 1 : 0,
+    }
+    if (outcome.park === true || isExhausted(group.config, record.attempts))
+      return set({ ...past, state: 'parked', time: state.wallMs })
+    const id = { partition: partition.index, offset }
+    const delayMs =
+      outcome.as === 'abandoned'
+        ? expiryDelayMs(group.config, past.expiries, id)
+        : (outcome.delayMs ?? backoffMs(group.config, record.attempts, id))
+    set({ ...past, state: 'waiting', time: state.now + delayMs })
   }
 
   /**
-   * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that wait.
-   * The seek waits until no record of the partition is leased. Otherwise two workers could hold the same record.
+   * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that are not
+   * parked. The seek waits for the leases that it ends. Otherwise two workers could hold the same record.
    */
   seek(partition: Partition, offset: number): void {
+    partition.seekTo = offset
+    partition.releaseBy = undefined
+    for (const { expiresAt } of this.#soughtDeliveries(partition))
+      partition.releaseBy = Math.max(partition.releaseBy ?? 0, expiresAt)
+    if (partition.releaseBy === undefined) this.finishSeek(partition)
+    else this.#state.save(partition)
+  }
+
+  /** A delivery that also has other records is still extended, so the seek takes its records away at `releaseBy`. */
+  finishSeek(partition: Partition): void {
     const state = this.#state
-    const mustWait = (partition.records?.counts.leased ?? 0) > 0
-    partition.seekTo = mustWait ? offset : undefined
-    if (!mustWait) {
-      const isForward = offset > partition.next
-      state.closeRecords(partition, (at, record) => at >= offset || (isForward && record.state === 'waiting'))
-      partition.next = offset
-      partition.seekFence = ++state.serial
-      this.skipTrimmed(partition)
-    }
+    const { group, index, seekTo } = partition
+    if (seekTo === undefined) return
+    const deliveries = this.#soughtDeliveries(partition)
+    state.closeRecords(
+      partition,
+      (offset, record) =>
+        offset >= seekTo || (record.state !== 'parked' && isSought(group, { partition: index, offset })),
+    )
+    this.#backlogs.seek(partition, seekTo)
+    Object.assign(partition, {
+      next: seekTo,
+      seekTo: undefined,
+      releaseBy: undefined,
+      seekFence: ++state.serial,
+    })
+    this.skipTrimmed(partition)
     state.save(partition)
+    for (const delivery of deliveries) if (this.held(delivery).length === 0) state.removeDelivery(delivery)
   }
 
   /** The time until every waiting seek has taken effect. */
-  seekWaitMs(group: Group): number {
-    let waitMs = 0
-    if (group.partitions.every(({ seekTo }) => seekTo === undefined)) return waitMs
-    for (const delivery of group.deliveries.values())
-      if (delaysSeek(group, this.held(delivery)))
-        waitMs = Math.max(waitMs, delivery.expiresAt - this.#state.now)
-    return waitMs
+  seekWaitMs({ mode, partitions }: Group): number {
+    const { now } = this.#state
+    return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
   }
 
   skipTrimmed(partition: Partition): void {
+    this.#backlogs.trim(partition)
     if (partition.next >= partition.start) return
     this.#state.countLost(partition.group, partition.start - partition.next)
     partition.next = partition.start
     this.#state.save(partition)
   }
 
-  #endOrExtend(delivery: Delivery, { extend = false }: SettleCommand): number | undefined {
-    const held = this.held(delivery)
-    if (held.length === 0) this.#state.removeDelivery(delivery)
-    this.#finishSeeks(delivery)
-    return extend && held.length > 0 && !delaysSeek(delivery.group, held)
-      ? this.#state.extend(delivery)
-      : undefined
+  /** Undoes the expiry of a record that no other delivery has had since. */
+  #revive(group: Group, delivery: number, id: RecordId): boolean {
+    const partition = group.partitions[id.partition]
+    const record = find(group, id)
+    if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
+    // A time limit leaves no expiry behind.
+    if (record.expiries === 0 || isSought(group, id)) return false
+    if (record.key !== undefined && partition.records!.isKeyLeased(record.key)) return false
+    this.#state.setRecord(partition, id.offset, {
+      ...record,
+      state: 'leased',
+      time: 0,
+      expiries: record.expiries - 1,
+    })
+    return true
   }
 
-  #finishSeeks({ group, runs }: Delivery): void {
+  /** Removes a delivery that holds nothing, and finishes the seeks that waited only for its records. */
+  #afterReturns(delivery: Delivery): void {
+    const { group, runs } = delivery
+    if (this.held(delivery).length === 0) this.#state.removeDelivery(delivery)
     for (const [index] of runs) {
-      const partition = group.partitions[index]!
-      if (partition.seekTo !== undefined) this.seek(partition, partition.seekTo)
+      const partition = group.partitions[index]
+      if (partition?.seekTo !== undefined && !hasSoughtLease(partition)) this.finishSeek(partition)
     }
+  }
+
+  #soughtDeliveries(partition: Partition): Set<Delivery> {
+    const { group, index, records } = partition
+    const deliveries = new Set<Delivery>()
+    for (const [offset, { state, delivery }] of records?.byOffset ?? [])
+      if (state === 'leased' && isSought(group, { partition: index, offset }))
+        deliveries.add(this.#state.deliveries.get(delivery)!)
+    return deliveries
   }
 }
 
@@ -160,6 +248,14 @@ function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {
   return record?.state === 'leased' && record.delivery === delivery
 }
 
-function delaysSeek(group: Group, held: readonly RecordId[]): boolean {
-  return held.some(({ partition }) => group.partitions[partition]!.seekTo !== undefined)
+/** Whether a waiting seek will skip the record, or make it new again. */
+function isSought(group: Group, { partition, offset }: RecordId): boolean {
+  const { seekTo, next } = group.partitions[partition]!
+  return seekTo !== undefined && (offset >= seekTo || seekTo > next)
+}
+
+function hasSoughtLease({ group, index, records }: Partition): boolean {
+  for (const [offset, { state }] of records?.byOffset ?? [])
+    if (state === 'leased' && isSought(group, { partition: index, offset })) return true
+  return false
 }

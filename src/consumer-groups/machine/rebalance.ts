@@ -26,15 +26,19 @@ export function rebalance(group: Group, partitions: OrderedPartitions, releaseBy
 
 /** The larger quotas come first. They go to the members that can fill them without a move. */
 function sharesOf({ members, partitions }: Group): { member: Member; quota: number }[] {
-  const base = Math.floor(partitions.length / members.size)
-  const largerCount = partitions.length % members.size
-  return Array.from(members.values(), (member) => ({
-    member,
-    owned: Math.min(member.partitions.size, base + 1),
-    kept: [...member.partitions].filter(isKept).length,
-  }))
+  const staying = [...members.values()].filter(({ isDraining }) => !isDraining)
+  const draining = [...members.values()].filter(({ isDraining }) => isDraining)
+  const base = Math.floor(partitions.length / staying.length)
+  const largerCount = partitions.length % staying.length
+  return staying
+    .map((member) => ({
+      member,
+      owned: Math.min(member.partitions.size, base + 1),
+      kept: [...member.partitions].filter(isKept).length,
+    }))
     .sort((a, b) => b.owned - a.owned || b.kept - a.kept || a.member.id - b.member.id)
     .map(({ member }, rank) => ({ member, quota: rank < largerCount ? base + 1 : base }))
+    .concat(draining.map((member) => ({ member, quota: 0 })))
 }
 
 function isKept({ releaseBy }: Partition): boolean {

@@ -2,11 +2,13 @@
 import { asBuffer } from '../../codec/bytes.ts'
 import type { Row } from '../../partition/replica/state-machine.ts'
 import { unknownFeature } from '../../types/feature-level.ts'
+import { defaultGroupConfig, groupSettings } from '../../types/group-settings.ts'
 import type { OpenRecord } from './open-records.ts'
 import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
 import {
   newGroup,
   sortedById,
+  type Backlog,
   type Delivery,
   type Entity,
   type Group,
@@ -23,6 +25,7 @@ const PREFIX = {
   partition: 'p',
   delivery: 'd',
   chunk: 'r',
+  backlog: 'b',
 } as const
 
 /** The order is stored on disk: add fields only at the end. */
@@ -30,11 +33,13 @@ const PREFIX = {
 const FIELDS = {
   shard: ['now', 'serial'] satisfies (keyof ShardState)[],
   group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
-    'unparkRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt'] satisfies (keyof Group)[],
-  member: ['id', 'name', 'instance', 'former'] satisfies (keyof Member)[],
+    'unparkRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof Group)[],
+  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof Member)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
-    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow'] satisfies (keyof Partition)[],
-  delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated'] satisfies (keyof Delivery)[],
+    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof Partition)[],
+  delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
+    'worker'] satisfies (keyof Delivery)[],
+  backlog: ['partition', 'key', 'from', 'count', 'wasCut'] satisfies (keyof Backlog)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],
 }
@@ -65,8 +70,10 @@ export class ShardRows {
     const rows: Row[] = []
     if (state.now !== now || state.serial !== serial) rows.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
     if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
-    for (const [entity, exists] of state.dirty)
-      rows.push(row(keyOf(entity), exists ? pack(entity, FIELDS[entity.kind]) : undefined))
+    // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
+    const latest = new Map(Array.from(state.dirty, ([entity, exists]) => [keyOf(entity), exists && entity]))
+    for (const [key, entity] of latest)
+      rows.push(row(key, entity ? pack(entity, FIELDS[entity.kind]) : undefined))
     for (const [partition, chunks] of state.dirtyChunks)
       for (const chunk of chunks) rows.push(chunkRow(partition, partition.records?.byOffset, chunk))
     this.#stored = markClean(state)
@@ -87,6 +94,9 @@ export class ShardRows {
         ...group.partitions,
         ...sortedById(group.members),
         ...sortedById(group.deliveries),
+        ...group.partitions.flatMap(({ backlogs }) =>
+          [...(backlogs?.values() ?? [])].sort((a, b) => a.key - b.key),
+        ),
       ])
         entities.push([entity, pack(entity, FIELDS[entity.kind])])
       for (const partition of group.partitions)
@@ -113,6 +123,8 @@ function markClean({ dirty, dirtyChunks, now, serial, tombstones }: ShardState) 
 
 function keyOf(entity: Entity): string {
   if (entity.kind === 'group') return `${PREFIX.group}${entity.id}`
+  if (entity.kind === 'backlog')
+    return `${PREFIX.backlog}${entity.group.id}/${entity.partition}/${entity.key}`
   return `${PREFIX[entity.kind]}${entity.group.id}/${entity.kind === 'partition' ? entity.index : entity.id}`
 }
 
@@ -167,8 +179,10 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       state.tombstones = values as string[]
       return
     case PREFIX.group: {
-      const fields = unpack<Group>(values, FIELDS.group)
-      return state.addGroup(Object.assign(newGroup(fields), fields))
+      // An earlier version may have stored fewer fields and settings.
+      const fields = unpack<Group>(values, FIELDS.group.slice(0, values.length))
+      const config = groupSettings.merge(defaultGroupConfig(fields.mode), fields.config)
+      return state.addGroup(Object.assign(newGroup(fields), fields, { config }))
     }
     case PREFIX.member:
       return state.addMember({
@@ -183,8 +197,17 @@ function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<t
       if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
       return state.save(partition)
     }
-    case PREFIX.delivery:
-      return state.addDelivery({ ...unpack<Delivery>(values, FIELDS.delivery), kind: 'delivery', group })
+    case PREFIX.delivery: {
+      const fields = unpack<Delivery>(values, FIELDS.delivery)
+      return state.addDelivery({
+        ...fields,
+        leasedAt: fields.leasedAt ?? fields.expiresAt,
+        kind: 'delivery',
+        group,
+      })
+    }
+    case PREFIX.backlog:
+      return state.addBacklog({ ...unpack<Backlog>(values, FIELDS.backlog), kind: 'backlog', group })
     case PREFIX.chunk:
       for (const [first, count, packed] of values as Span[]) {
         const record = unpack<OpenRecord>(packed, FIELDS.record)

@@ -42,14 +42,17 @@ export function verdictsOf(command: SettleCommand): { verdicts: Verdict[]; forei
   const { runs, rest, ack = [], release = [], nack = [] } = command
   const verdicts = recordsOf(runs).map((id): Verdict => ({ id, outcome: rest, isNamed: false }))
   const foreign: RecordId[] = []
-  const name = ({ partition, offset, delayMs, reason }: RecordId & Failure, as: Outcome['as']): void => {
+  const name = (
+    { partition, offset, delayMs, reason, park }: RecordId & Failure,
+    as: Outcome['as'],
+  ): void => {
     const index = indexIn(runs, partition, offset)
     if (index === undefined) return void foreign.push({ partition, offset })
-    verdicts[index]!.outcome = { as, delayMs, reason }
+    verdicts[index]!.outcome = { as, delayMs, reason, park }
     verdicts[index]!.isNamed = true
   }
   for (const record of recordsOf(ack)) name(record, 'done')
-  for (const record of recordsOf(release)) name(record, 'released')
+  for (const record of recordsOf(release)) name({ ...record, delayMs: command.delayMs }, 'released')
   for (const record of nack) name(record, 'failed')
   return { verdicts, foreign }
 }

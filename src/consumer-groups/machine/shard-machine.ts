@@ -15,6 +15,7 @@ import {
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { GroupAdmin } from './group-admin.ts'
+import { KeyBacklogs } from './key-backlogs.ts'
 import { Membership } from './membership.ts'
 import { OrderedDeliveries } from './ordered-deliveries.ts'
 import { OrderedPartitions } from './ordered-partitions.ts'
@@ -25,7 +26,7 @@ import { QueueRecords } from './queue-records.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns } from './runs.ts'
 import { ShardState } from './shard-state.ts'
-import type { Delivery, Group } from './state.ts'
+import type { Backlog, Delivery, Group } from './state.ts'
 import type { Availability } from './views.ts'
 
 export interface AppliedEntry {
@@ -45,16 +46,18 @@ const USED_AT_STEP_MS = 1_000
 
 function assemble(stored: readonly Row[]) {
   const state = new ShardState()
-  const queue = new QueueRecords(state)
+  const backlogs = new KeyBacklogs(state)
+  const queue = new QueueRecords(state, backlogs)
   const partitions = new OrderedPartitions(state)
   const ordered = new OrderedDeliveries(state, partitions)
   return {
     state,
     partitions,
+    backlogs,
     rows: new ShardRows(state, stored),
     admin: new GroupAdmin(state, { queue, ordered: partitions }),
     membership: new Membership(state, partitions),
-    leases: { queue: new QueueLeases(state), ordered },
+    leases: { queue: new QueueLeases(state, backlogs), ordered },
     deliveries: { queue, ordered },
   }
 }
@@ -97,15 +100,20 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now))
   }
 
+  /** How many records a `refill` would open. */
+  wantedCount(backlog: Backlog): number {
+    return this.#parts.backlogs.wantedCount(backlog)
+  }
+
   blockedBy(group: Group): GroupStatus['blockedBy'] {
-    if (this.#parts.state.room(group) > 0) return undefined
+    if (this.#parts.state.roomForNew(group) > 0) return undefined
     // An ordered group needs room only to park a failing record.
     if (
       group.mode === 'ordered' &&
       !group.partitions.some(({ attempts }) => isExhausted(group.config, attempts))
     )
       return undefined
-    return group.open < group.config.openMax ? 'shard' : largestBacklog(group)
+    return group.open + group.backlogCount < group.config.openMax ? 'shard' : largestBacklog(group)
   }
 
   /** Throws `IncompatibleVersionError` for an entry of a newer version, before it changes anything. */
@@ -139,6 +147,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     const { state, deliveries, partitions, membership } = this.#parts
     for (const due of state.deadlines.takeDue(state.now)) {
       if (due.kind === 'delivery') deliveries[due.group.mode].expire(due)
+      else if (due.group.mode === 'queue') deliveries.queue.finishSeek(due)
       else partitions.deadlinePassed(due)
     }
     membership.rebalancePending()
@@ -170,7 +179,7 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   #executeIn(group: Group, command: GroupCommand): ResultOf {
-    const { admin, membership } = this.#parts
+    const { admin, membership, backlogs } = this.#parts
     switch (command.kind) {
       case 'lease':
         return this.#lease(group, command)
@@ -188,6 +197,9 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
         return admin.delete(group, command)
       case 'unpark':
         return admin.unpark(group, command)
+      case 'refill':
+        backlogs.refill(group, command)
+        return {}
       case 'grow':
         admin.grow(group, command.partitions)
         return {}

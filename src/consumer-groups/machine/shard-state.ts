@@ -1,7 +1,16 @@
 import { DeadlineHeap } from '../../partition/replica/deadline-heap.ts'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
 import { OpenRecords, type OpenRecord } from './open-records.ts'
-import { newPartition, type Delivery, type Entity, type Group, type Member, type Partition } from './state.ts'
+import { leaseEndAt } from './policy.ts'
+import {
+  newPartition,
+  type Backlog,
+  type Delivery,
+  type Entity,
+  type Group,
+  type Member,
+  type Partition,
+} from './state.ts'
 
 /** The open records of this many offsets share a row. It is part of the stored format. */
 export const CHUNK_OFFSETS = 32
@@ -31,7 +40,7 @@ export class ShardState {
   readonly topics = new Map<string, Map<string, Group>>()
   readonly deliveries = new Map<number, Delivery>()
   readonly deadlines = new DeadlineHeap(compareTimed)
-  readonly totals = { open: 0, members: 0, partitions: 0 }
+  readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
 
   /** Rows to write (true) or to delete (false). */
   readonly dirty = new Map<Entity, boolean>()
@@ -62,6 +71,7 @@ export class ShardState {
     for (const member of group.members.values()) this.removeMember(member)
     for (const partition of group.partitions) {
       this.#clearRecords(partition)
+      for (const backlog of partition.backlogs?.values() ?? []) this.removeBacklog(backlog)
       this.deadlines.delete(partition)
       this.#markDirty(partition, false)
     }
@@ -109,6 +119,25 @@ export class ShardState {
     this.#markDirty(delivery, false)
   }
 
+  addBacklog(backlog: Backlog): void {
+    const { group, key } = backlog
+    const partition = group.partitions[backlog.partition]!
+    partition.backlogs = (partition.backlogs ?? new Map<number, Backlog>()).set(key, backlog)
+    group.backlogCount++
+    this.totals.backlogs++
+    this.save(backlog)
+  }
+
+  removeBacklog(backlog: Backlog): void {
+    const { group, key } = backlog
+    const partition = group.partitions[backlog.partition]!
+    partition.backlogs!.delete(key)
+    if (partition.backlogs!.size === 0) partition.backlogs = undefined
+    group.backlogCount--
+    this.totals.backlogs--
+    this.#markDirty(backlog, false)
+  }
+
   deliveryOf(group: Group, id: number): Delivery | undefined {
     const delivery = this.deliveries.get(id)
     return delivery?.group === group ? delivery : undefined
@@ -116,7 +145,8 @@ export class ShardState {
 
   /** Returns the new end of the lease. A lowered `leaseMs` never brings it closer. */
   extend(delivery: Delivery): number {
-    delivery.expiresAt = Math.max(delivery.expiresAt, this.now + delivery.group.config.leaseMs)
+    const { expiresAt, group, leasedAt } = delivery
+    delivery.expiresAt = Math.max(expiresAt, leaseEndAt(group.config, leasedAt, this.now))
     this.save(delivery)
     return delivery.expiresAt
   }
@@ -131,6 +161,7 @@ export class ShardState {
     const opened = Number(record !== undefined) - Number(old !== undefined)
     group.open += opened
     this.totals.open += opened
+    group.leased += Number(record?.state === 'leased') - Number(old?.state === 'leased')
     group.parked += Number(record?.state === 'parked') - Number(old?.state === 'parked')
     this.#markChunk(partition, offset)
   }
@@ -148,6 +179,7 @@ export class ShardState {
     for (const offset of records.byOffset.keys()) this.#markChunk(partition, offset)
     group.open -= records.byOffset.size
     this.totals.open -= records.byOffset.size
+    group.leased -= records.counts.leased
     group.parked -= records.counts.parked
     partition.records = undefined
   }
@@ -156,6 +188,11 @@ export class ShardState {
   room({ open, config }: Group): number {
     const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
     return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
+  }
+
+  /** Each backlog keeps a place for its next record, which new records would otherwise always take. */
+  roomForNew(group: Group): number {
+    return Math.max(0, this.room(group) - group.backlogCount)
   }
 
   countLost(group: Group, count: number): void {

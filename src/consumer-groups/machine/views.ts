@@ -1,5 +1,6 @@
 // What the queries of a shard return.
 import type { Assignment } from '../../types/consumer-groups.ts'
+import type { LeaseTerms } from '../../types/group-settings.ts'
 import type { GroupPartitionStatus } from '../../types/group-status.ts'
 import type { WhyEmpty } from './commands.ts'
 
@@ -23,13 +24,14 @@ export interface OwnedPartition extends Omit<Assignment, 'source'> {
   readonly cause: FenceCause
   /** Set if the member must release the partition. It survives a change of the fence. */
   readonly releaseInMs: number | undefined
+  /** The same deadline in shard time. It changes only when the member gets more time. */
+  readonly releaseBy: number | undefined
   /** The record at `nextOffset` failed, and must not be delivered until an entry clears this flag. */
   readonly isBackingOff: boolean
 }
 
-export interface MemberView {
+export interface MemberView extends LeaseTerms {
   readonly paused: boolean
-  readonly leaseMs: number
   readonly partitions: readonly OwnedPartition[]
 }
 

@@ -64,8 +64,8 @@ export class CommitQueue {
   }
 }
 
-function claimsOf({ positions = [], failed = [], release = [] }: MemberCommit) {
-  return [...positions, ...failed, ...release]
+function claimsOf({ positions = [], failed = [], release = [], extend = [], silent = [] }: MemberCommit) {
+  return [...positions, ...failed, ...release, ...extend, ...silent]
 }
 
 /**

@@ -18,12 +18,16 @@ interface Parts {
   /** Undefined after the member has ended, which can happen inside any event. */
   listener(): MemberListener | undefined
   sourceOf(owned: OwnedPartition): string
+  /** The coordinator's replies are overdue, so a deadline that passes here may not have passed there. */
+  isCutOff(): boolean
   release(claims: readonly Claim[]): void
 }
 
 interface Held extends Claim {
   /** Infinity unless the client was asked to release the partition. */
   releaseByMs: number
+  /** The deadline in shard time from which `releaseByMs` was converted. */
+  releaseBy?: number | undefined
   /** The client has given up this fence, and the commit may still be on its way. */
   givenUp: 'released' | 'failed' | undefined
 }
@@ -84,7 +88,7 @@ export class HeldPartitions {
     const revoking: Held[] = []
     const unused: Claim[] = []
     for (const own of owned) {
-      const { partition, fence, nextOffset, attempt } = own
+      const { partition, fence, nextOffset, attempt, isolateBelow } = own
       const releaseByMs = viewedAtMs + SAFE_SHARE * (own.releaseInMs ?? Infinity)
       const isKept = releaseByMs === Infinity
       const known = this.#held.get(partition)
@@ -97,9 +101,9 @@ export class HeldPartitions {
       const held = known ?? { partition, fence, releaseByMs: Infinity, givenUp: undefined }
       const wasKept = held.releaseByMs === Infinity
       if (known === undefined || (isKept && !wasKept))
-        assigned.push({ partition, fence, nextOffset, attempt, source: parts.sourceOf(own) })
+        assigned.push({ partition, fence, nextOffset, attempt, isolateBelow, source: parts.sourceOf(own) })
       if (wasKept && !isKept) revoking.push(held)
-      if (wasKept !== isKept) held.releaseByMs = releaseByMs
+      if (held.releaseBy !== own.releaseBy) Object.assign(held, { releaseByMs, releaseBy: own.releaseBy })
       this.#held.set(partition, held)
       this.#lastFences.set(partition, fence)
     }
@@ -117,9 +121,8 @@ export class HeldPartitions {
 
   #expire(): void {
     const nowMs = this.#parts.clock.nowMs()
-    this.#revoke(({ releaseByMs }) =>
-      nowMs >= Math.min(releaseByMs, this.#leaseEndMs) ? 'lease' : undefined,
-    )
+    const reason = this.#parts.isCutOff() ? 'unconfirmed' : 'lease'
+    this.#revoke(({ releaseByMs }) => (nowMs >= Math.min(releaseByMs, this.#leaseEndMs) ? reason : undefined))
   }
 
   #schedule(): void {

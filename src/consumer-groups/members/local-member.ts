@@ -1,6 +1,7 @@
 import { isTransient, SynodError } from '../../errors.ts'
 import { sleep, type Clock } from '../../time/clock.ts'
 import type { GroupMember, MemberCommit, MemberListener } from '../../types/consumer-groups.ts'
+import { termsOf } from '../../types/group-settings.ts'
 import { hasCode, ignoreExpected } from '../coordinator/errors.ts'
 import { digestOf, type Joined, type MemberBeat, type MemberId } from '../coordinator/member-messages.ts'
 import type { OwnedPartition } from '../machine/views.ts'
@@ -30,6 +31,7 @@ interface MemberLink {
   rejoin(): Promise<Admission>
   commit(commit: MemberCommit): Promise<readonly number[]>
   leave(id: MemberId): Promise<void>
+  drain(id: MemberId): Promise<void>
   sourceOf(owned: OwnedPartition): string
   onEnded(): void
 }
@@ -43,10 +45,12 @@ export class LocalMember implements GroupMember, Beating {
   #listener: MemberListener | undefined
   #id: MemberId
   #latest: Report
-  #config: Pick<Joined, 'paused' | 'leaseMs'>
+  #config: Pick<Joined, 'paused' | 'leaseMs' | 'timeoutMs'>
   #joinedAtMs = 0
   #renewedAtMs = -Infinity
+  #repliedAtMs = Infinity
   #leaseEndMs = 0
+  #isDraining = false
   #isStarted = false
   #rejoining: Promise<void> | undefined
   #ending: Promise<void> | undefined
@@ -57,11 +61,12 @@ export class LocalMember implements GroupMember, Beating {
     this.#listener = listener
     this.#id = admission.id
     this.#latest = reportOf(admission)
-    this.#config = { paused: admission.reply.paused, leaseMs: admission.reply.leaseMs }
+    this.#config = { paused: admission.reply.paused, ...termsOf(admission.reply) }
     this.#partitions = new HeldPartitions({
       clock: link.clock,
       listener: () => this.#listener,
       sourceOf: (owned) => link.sourceOf(owned),
+      isCutOff: () => link.clock.nowMs() - this.#repliedAtMs > this.#config.leaseMs / 2,
       release: (release) => void this.commit({ release }).catch(ignoreExpected),
     })
     this.#admit(admission)
@@ -82,6 +87,12 @@ export class LocalMember implements GroupMember, Beating {
       undo()
       throw error
     }
+  }
+
+  /** If this fails, the partitions move when the member leaves. */
+  drain(): void {
+    this.#isDraining = true
+    void this.#link.drain(this.#id).catch(ignoreExpected)
   }
 
   end(how: 'leave' | 'detach'): Promise<void> {
@@ -115,16 +126,18 @@ export class LocalMember implements GroupMember, Beating {
     if (beat.instance !== this.#id.instance || slot < this.#latest.slot) return
     this.#latest = report
     if (typeof state !== 'string') {
-      const { paused, leaseMs } = state
+      const { paused, leaseMs, timeoutMs } = state
       if (beat.client !== 'silent') {
         this.#renewedAtMs = Math.max(this.#renewedAtMs, sentAtMs)
         this.#leaseEndMs = Math.max(this.#leaseEndMs, sentAtMs + SAFE_SHARE * leaseMs)
       }
-      const isChanged = paused !== this.#config.paused || leaseMs !== this.#config.leaseMs
-      this.#config = { paused, leaseMs }
+      const old = this.#config
+      const isChanged = paused !== old.paused || leaseMs !== old.leaseMs || timeoutMs !== old.timeoutMs
+      this.#config = { paused, leaseMs, timeoutMs }
       if (isChanged && this.#isStarted) this.#listener?.configured(this.#config)
     }
     if (this.#isStarted) this.#act()
+    this.#repliedAtMs = this.#link.clock.nowMs()
   }
 
   #admit(admission: Admission): void {
@@ -135,6 +148,7 @@ export class LocalMember implements GroupMember, Beating {
     this.#leaseEndMs = 0
     this.#link.heartbeats.add(this)
     this.receive(this.#latest)
+    if (this.#isDraining) this.drain()
   }
 
   #client(): MemberBeat['client'] {

@@ -21,7 +21,8 @@ function defineCalls(shards: ShardRouter) {
     join: shards.define(
       'groups.join',
       'idempotent',
-      ({ members }, { key, ...member }: Named & { instance: string }) => members.join(key, member),
+      ({ members }, { key, isResumed, ...member }: Named & { instance: string; isResumed: boolean }) =>
+        members.join(key, member, isResumed),
     ),
     heartbeat: shards.define('groups.heartbeat', 'read-only', ({ members }, heartbeat: Heartbeat) =>
       members.heartbeat(heartbeat),
@@ -32,7 +33,12 @@ function defineCalls(shards: ShardRouter) {
       ({ members }, { key, member, commit }: Named & { commit: MemberCommit }) =>
         members.commit(key, member, commit),
     ),
-    leave: shards.define('groups.leave', 'idempotent', ({ members }, id: MemberId) => members.leave(id)),
+    leave: shards.define('groups.leave', 'idempotent', ({ members }, id: MemberId) =>
+      members.leave(id, 'left'),
+    ),
+    drain: shards.define('groups.drain', 'idempotent', ({ members }, id: MemberId) =>
+      members.leave(id, 'draining'),
+    ),
     remove: shards.define('groups.removeMember', 'idempotent', ({ members }, { key, member }: Named) =>
       members.remove(key, member),
     ),
@@ -54,10 +60,15 @@ export class Members {
     this.#calls = defineCalls(shards)
   }
 
-  async join(ref: GroupRef, member: string, listener: MemberListener): Promise<GroupMember> {
+  async join(
+    ref: GroupRef,
+    member: string,
+    listener: MemberListener,
+    isResumed = false,
+  ): Promise<GroupMember> {
     const shards = this.#shards
     const shard = await shards.shardOf(ref)
-    const admission = await this.#joinInstance(ref, member)
+    const admission = await this.#joinInstance(ref, member, isResumed)
     if (this.#stopError !== undefined) throw this.#stopError
     // From now on, a new group with the same name counts as a different one.
     const joined = { ...ref, id: admission.id.group }
@@ -65,10 +76,11 @@ export class Members {
       {
         clock: this.#host.clock,
         heartbeats: this.#heartbeatsOf(shard),
-        rejoin: () => this.#joinInstance(joined, member),
+        rejoin: () => this.#joinInstance(joined, member, true),
         commit: (commit) =>
           shards.call(joined, this.#calls.commit, { key: groupKey(joined), member, commit }),
         leave: (id) => shards.call(joined, this.#calls.leave, id),
+        drain: (id) => shards.call(joined, this.#calls.drain, id),
         sourceOf: ({ partition, seekFence }) => sourceOf(shard.group, joined.id, partition, seekFence),
         onEnded: () => this.#members.delete(local),
       },
@@ -89,10 +101,15 @@ export class Members {
     for (const member of this.#members) member.fail(this.#stopError)
   }
 
-  async #joinInstance(ref: GroupRef, member: string): Promise<Admission> {
+  async #joinInstance(ref: GroupRef, member: string, isResumed: boolean): Promise<Admission> {
     const instance = this.#host.newId()
     const sentAtMs = this.#host.clock.nowMs()
-    const reply = await this.#shards.call(ref, this.#calls.join, { key: groupKey(ref), member, instance })
+    const reply = await this.#shards.call(ref, this.#calls.join, {
+      key: groupKey(ref),
+      member,
+      instance,
+      isResumed,
+    })
     return { id: { group: reply.group, member, instance }, sentAtMs, reply }
   }
 

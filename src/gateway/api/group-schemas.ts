@@ -2,7 +2,13 @@ import { z } from '@hono/zod-openapi'
 
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
 import { TOPIC_NAME } from '../../types/topic.ts'
-import { DELAY_MS_MAX, MEMBER_NAME, OFFSET_MAX, RECORD_ID } from '../records/group-fields.ts'
+import {
+  DELAY_MS_MAX,
+  MEMBER_NAME,
+  OFFSET_MAX,
+  RECORD_ID,
+  RELEASE_DELAY_MS,
+} from '../records/group-fields.ts'
 import { bounded, count, partitionNumber } from './schemas.ts'
 
 // The parts of consumer groups that both HTTP and WebSocket use.
@@ -15,7 +21,11 @@ export const groupNameSchema = z
 export const memberNameSchema = z
   .string()
   .regex(MEMBER_NAME)
-  .openapi({ description: 'The name of a member of an ordered group.', example: 'worker-1' })
+  .openapi({
+    description:
+      'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
+    example: 'worker-1',
+  })
 
 export const groupModeSchema = z.enum(GROUP_MODES).openapi('GroupMode', {
   description:
@@ -42,8 +52,17 @@ export const failureShape = {
   reason: z
     .string()
     .optional()
-    .describe(`Shown if the record is parked. The broker keeps the first ${GROUP_LIMITS.reasonBytes} bytes.`),
+    .describe(`Shown to operators. The broker keeps the first ${GROUP_LIMITS.reasonBytes} bytes.`),
+  park: z.boolean().optional().describe('Another attempt cannot help: park the record at once.'),
 }
+
+export const releaseDelaySchema = count(`How long released records wait. Default: ${RELEASE_DELAY_MS}.`, {
+  max: DELAY_MS_MAX,
+}).optional()
+
+export const topicIdSchema = z
+  .string()
+  .describe('Changes if the topic is deleted and created again, which reuses its offsets.')
 
 export const positionShape = {
   partition: partitionNumber,

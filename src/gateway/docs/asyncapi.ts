@@ -28,6 +28,8 @@ export const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object
   seek: { type: 'seek', id: '4', sid: 'a', from: 'latest' },
   unsubscribe: { type: 'unsubscribe', id: '5', sid: 'a' },
   ack: { type: 'ack', id: '6', sid: 'b', positions: [{ partition: 0, nextOffset: 1 }] },
+  drain: { type: 'drain', sid: 'b' },
+  pause: { type: 'pause', sid: 'b', partitions: [0] },
   release: { type: 'release', sid: 'b', partitions: [{ partition: 0 }] },
   watch: { type: 'watch', id: '8', sid: 'c', feed: 'cluster' },
   auth: { type: 'auth', id: '7', token: 'the-key-or-token' },

@@ -19,6 +19,24 @@ interface FirstUse {
   readonly from: string | undefined
 }
 
+/** Names a group across deletions. Its `id` alone is unique only within its topic. */
+export function fullGroupId({ topic }: GroupRef, id: number): string {
+  return `${topic.id}-${id}`
+}
+
+/** Finds a group that the caller has used before. A new one would repeat all its work. Error: 'group-not-found'. */
+export async function findKnownGroup(
+  { ports }: LookupContext,
+  ref: GroupRef,
+  fullId: string,
+): Promise<GroupInfo> {
+  const group = await ports.groups.find(ref)
+  if (group !== undefined && fullGroupId(ref, group.id) === fullId) return group
+  throw new SynodError('group-not-found', `Group '${ref.name}' of topic '${ref.topic.name}' was deleted.`, {
+    hint: 'To work in a new group with this name, start the worker again.',
+  })
+}
+
 /** Errors: 'invalid-parameter', 'group-config-differs' if the group has another mode, and those of `createOnFirstUse`. */
 export async function findOrCreateGroup(
   context: FirstUseContext,

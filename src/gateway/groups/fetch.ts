@@ -3,10 +3,18 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { SynodError } from '../../errors.ts'
 import type { Fetched, FetchRequest, GroupRef, Settlement } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
+import type { Topic } from '../../types/topic.ts'
 import { encodeFairly, whileReserving } from '../follow/reader-scheduler.ts'
 import { createOnFirstUse } from '../follow/group-lookup.ts'
 import { idempotencyKeyOf } from '../records/append.ts'
-import { DELAY_MS_MAX, leasedRecordJson, recordIdText } from '../records/group-fields.ts'
+import {
+  checkMemberName,
+  DELAY_MS_MAX,
+  leasedRecordJson,
+  recordIdText,
+  RELEASE_DELAY_MS,
+  workerName,
+} from '../records/group-fields.ts'
 import { PAGE_BYTES, WAIT_MS_MAX } from '../records/page-bounds.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import { admitAgain } from '../server/caller.ts'
@@ -21,13 +29,14 @@ export const FETCH_RECORDS = { min: 1, default: 10, max: GROUP_LIMITS.recordsPer
 /** Proxies reject response headers of more than a few KiB. */
 export const LOST_IN_HEADER_MAX = 100
 const DEFAULT_WAIT_MS = 20_000
+const FLAG = ['true', 'false'] as const
 
 /** POST …/next: one record, with its value as the body. */
 export const fetchNext = fetchHandler(1, valueResponse)
 /** POST …/fetch: several records as JSON. */
 export const fetchRecords = fetchHandler(FETCH_RECORDS.default, jsonResponse)
 
-function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName: string) => FullResponse) {
+function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topic: Topic) => FullResponse) {
   return async (
     request: IncomingMessage,
     response: ServerResponse,
@@ -38,8 +47,9 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
     const wanted = parseFetch(request, query, defaultLimit, disconnectSignal(response, ended))
     const ref = await groupRef(context)
     ended.throwIfAborted()
+    const worker = workerName(wanted.worker, ref.holder)
     const fetched = await whileReserving(context.account, (reserve) =>
-      fetchOrCreate(context, ref, { ...wanted, reserve }, query.get('from')),
+      fetchOrCreate(context, ref, { ...wanted, worker, reserve }, query),
     ).catch((error: unknown) => {
       // A wait that was cancelled for a lost right must report that cause.
       admitAgain(context)
@@ -47,7 +57,7 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
     })
     try {
       const byteCount = fetched.records.reduce((sum, { record }) => sum + record.value.byteLength, 0)
-      const full = await encodeFairly(context.account, byteCount, () => format(fetched, ref.topic.name))
+      const full = await encodeFairly(context.account, byteCount, () => format(fetched, ref.topic))
       if (response.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
       admitAgain(context)
       reserveUntilSent(context, response, full.body.length)
@@ -71,7 +81,11 @@ function parseFetch(
     throw new SynodError('invalid-parameter', 'This request takes no body.', {
       hint: 'Put the options into the query, such as ?mode=queue&wait=20s.',
     })
+  const worker = query.get('member')
+  if (worker !== undefined) checkMemberName(worker)
+  choice(query, 'create', FLAG)
   return {
+    worker,
     mode: choice(query, 'mode', GROUP_MODES),
     limit: wholeNumber(query, 'limit', FETCH_RECORDS) ?? defaultLimit,
     bytesMax: wholeNumber(query, 'maxBytes', PAGE_BYTES) ?? PAGE_BYTES.default,
@@ -82,21 +96,23 @@ function parseFetch(
   }
 }
 
-/** `done` and `failed` may be empty, so that the first request of a loop needs no special case. */
+/** A delivery may be empty, so that the first request of a loop needs no special case. */
 function parseSettlements(query: Query): Settlement[] | undefined {
-  const done = query.get('done') ?? ''
-  const failed = query.get('failed') ?? ''
   const delayMs = duration(query, 'delay', DELAY_MS_MAX)
-  if (done === '' && failed === '') return undefined
-  if (done === failed)
-    throw new SynodError('invalid-parameter', "'done' and 'failed' name the same delivery.", {
+  const park = choice(query, 'park', FLAG) === 'true' || undefined
+  const outcomes = [
+    { as: 'done' },
+    { as: 'failed', delayMs, reason: query.get('reason'), park },
+    { as: 'released', delayMs: delayMs ?? RELEASE_DELAY_MS },
+  ] as const
+  const settlements = outcomes
+    .map((rest) => ({ delivery: query.get(rest.as) ?? '', rest }))
+    .filter(({ delivery }) => delivery !== '')
+  if (new Set(settlements.map(({ delivery }) => delivery)).size < settlements.length)
+    throw new SynodError('invalid-parameter', 'The query gives one delivery two outcomes.', {
       hint: 'Use POST …/settle to give its records different outcomes.',
     })
-  const settlements: Settlement[] = [
-    { delivery: done, rest: { as: 'done' } },
-    { delivery: failed, rest: { as: 'failed', delayMs, reason: query.get('reason') } },
-  ]
-  return settlements.filter(({ delivery }) => delivery !== '')
+  return settlements.length === 0 ? undefined : settlements
 }
 
 /** Fetches first, so that only the first use of a group costs more than one call. */
@@ -104,16 +120,17 @@ async function fetchOrCreate(
   context: RequestContext,
   ref: GroupRef,
   wanted: FetchRequest,
-  from: string | undefined,
+  query: Query,
 ): Promise<Fetched> {
   try {
     return await context.ports.groups.fetch(ref, wanted)
   } catch (error) {
     if (!(error instanceof SynodError) || error.code !== 'group-not-found') throw error
     // A worker that was waiting or has a delivery used a group that was deleted. A new one would repeat all its work.
-    if (error.facts['deleted'] === true || wanted.settle !== undefined) throw error
+    if (error.facts['deleted'] === true || wanted.settle !== undefined || query.get('create') === 'false')
+      throw error
   }
-  const { id } = await createOnFirstUse(context, ref, { mode: wanted.mode, from })
+  const { id } = await createOnFirstUse(context, ref, { mode: wanted.mode, from: query.get('from') })
   return context.ports.groups.fetch({ ...ref, id }, wanted)
 }
 
@@ -123,7 +140,7 @@ async function release({ ports }: RequestContext, ref: GroupRef, { delivery }: F
     await ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
 }
 
-function valueResponse(fetched: Fetched): FullResponse {
+function valueResponse(fetched: Fetched, topic: Topic): FullResponse {
   const [leased] = fetched.records
   const headers = deliveryHeaders(fetched)
   if (leased === undefined) return { status: 204, headers, body: '' }
@@ -131,6 +148,7 @@ function valueResponse(fetched: Fetched): FullResponse {
   Object.assign(headers, valueHeaders(partition, record), {
     'Synod-Attempt': attempt,
     'Synod-Source': source,
+    'Synod-Topic-Id': topic.id,
   })
   if (fence !== undefined) headers['Synod-Fence'] = fence
   // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
@@ -140,15 +158,16 @@ function valueResponse(fetched: Fetched): FullResponse {
   return { status: 200, headers, body: Buffer.from(record.value) }
 }
 
-function jsonResponse(fetched: Fetched, topicName: string): FullResponse {
+function jsonResponse(fetched: Fetched, topic: Topic): FullResponse {
   const { delivery, leaseMs, why, lost, records } = fetched
   const head = JSON.stringify({
     delivery,
     leaseMs,
+    topicId: topic.id,
     why,
     lost: lost.length > 0 ? lost.map(recordIdText) : undefined,
   })
-  const lines = records.map((record) => leasedRecordJson(topicName, record))
+  const lines = records.map((record) => leasedRecordJson(topic.name, record))
   const headers = { ...deliveryHeaders(fetched), 'Content-Type': 'application/json' }
   return { status: 200, headers, body: `${head.slice(0, -1)},"records":[${lines.join(',')}]}` }
 }

@@ -5,6 +5,7 @@ import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { groupNameSchema } from '../api/group-schemas.ts'
 import { topicParams } from '../api/parameters.ts'
 import { TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
+import { fullGroupId } from '../follow/group-lookup.ts'
 import { checkGroupName } from '../records/group-fields.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -45,12 +46,7 @@ export async function groupRef(context: RequestContext): Promise<GroupRef> {
 }
 
 export function groupEtag(ref: GroupRef, group: Pick<GroupInfo, 'id' | 'revision'>): string {
-  return etagOf({ id: fullId(ref, group), revision: group.revision })
-}
-
-/** A group's id is unique only within its topic. */
-function fullId({ topic }: GroupRef, { id }: Pick<GroupInfo, 'id'>): string {
-  return `${topic.id}-${id}`
+  return etagOf({ id: fullGroupId(ref, group.id), revision: group.revision })
 }
 
 /**
@@ -65,7 +61,7 @@ export async function groupToChange(
   const group = await context.ports.groups.find(ref)
   if (group === undefined)
     throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
-  const ifRevision = requiredRevision('group', fullId(ref, group), ifMatchHeader)
+  const ifRevision = requiredRevision('group', fullGroupId(ref, group.id), ifMatchHeader)
   if (ifRevision !== undefined && ifRevision !== group.revision)
     throw new SynodError('etag-mismatch', `The group '${ref.name}' has changed.`)
   return { ref: { ...ref, id: group.id }, group, ifRevision }

@@ -4,10 +4,10 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../errors.ts'
 import type { Settlement } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
-import { deliverySchema, failureShape, recordIdsSchema } from '../api/group-schemas.ts'
+import { deliverySchema, failureShape, recordIdsSchema, releaseDelaySchema } from '../api/group-schemas.ts'
 import { bounded } from '../api/schemas.ts'
 import { validateBody } from '../api/validation.ts'
-import { checkDistinct, parseRecordId, recordIdText } from '../records/group-fields.ts'
+import { checkDistinct, parseRecordId, recordIdText, RELEASE_DELAY_MS } from '../records/group-fields.ts'
 import type { RequestContext } from '../server/context.ts'
 import { sendJson } from '../server/response.ts'
 import { groupRef } from './group-ref.ts'
@@ -22,8 +22,9 @@ export const settlementSchema = z
       .optional()
       .describe('Records to try again, or to park after their last attempt.'),
     released: recordIdsSchema(
-      'Records whose work never began. This does not count as an attempt.',
+      'Records to deliver again after `delayMs`. This does not count as an attempt.',
     ).optional(),
+    delayMs: releaseDelaySchema,
     rest: z
       .enum(['done', 'failed', 'released'])
       .optional()
@@ -45,7 +46,7 @@ export async function settleDelivery(
 }
 
 function parseSettlement(body: Buffer): Settlement {
-  const { delivery, ...given } = validateBody(settlementSchema, body, true)
+  const { delivery, delayMs = RELEASE_DELAY_MS, ...given } = validateBody(settlementSchema, body, true)
   // A 200 would let the worker believe that it has acknowledged the delivery.
   if (Object.keys(given).length === 0)
     throw new SynodError('invalid-field', 'The body does not say what happened to the delivery.', {
@@ -56,5 +57,6 @@ function parseSettlement(body: Buffer): Settlement {
     given.failed?.map(({ record, ...failure }) => ({ ...parseRecordId(record), ...failure })) ?? []
   const released = given.released?.map(parseRecordId) ?? []
   checkDistinct([...done, ...failed, ...released])
-  return { delivery, done, failed, released, rest: given.rest && { as: given.rest }, extend: given.extend }
+  const rest = given.rest && { as: given.rest, delayMs: given.rest === 'released' ? delayMs : undefined }
+  return { delivery, done, failed, released, delayMs, rest, extend: given.extend }
 }

@@ -7,8 +7,10 @@ import {
   deliverySchema,
   failureShape,
   fenceSchema,
+  memberNameSchema,
   recordIdSchema,
   sourceSchema,
+  topicIdSchema,
 } from '../api/group-schemas.ts'
 import { durationParameter, integerParameter } from '../api/parameters.ts'
 import {
@@ -34,11 +36,18 @@ const nextQuery = z.object({
     .optional()
     .describe('An earlier delivery whose remaining records were processed. May be empty.'),
   failed: z.string().optional().describe('An earlier delivery whose remaining records failed. May be empty.'),
+  released: z
+    .string()
+    .optional()
+    .describe(
+      'An earlier delivery whose remaining records are given back without counting an attempt. May be empty.',
+    ),
   delay: durationParameter(
-    'With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff.',
+    'The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.',
     '10s',
   ),
   reason: failureShape.reason,
+  park: failureShape.park,
   wait: durationParameter('How long to wait for a record. Default: `20s`. At most `60s`.', '20s'),
   mode: z.enum(GROUP_MODES).optional().openapi({
     description:
@@ -46,6 +55,8 @@ const nextQuery = z.object({
     example: 'queue',
   }),
   from: z.string().optional().describe(FROM_DOC),
+  create: z.boolean().optional().describe('With `false`, a missing group is an error, and is not created.'),
+  member: memberNameSchema.optional(),
 })
 
 const fetchQuery = nextQuery.extend({
@@ -69,9 +80,9 @@ const idempotencyKey = z.object({
 
 const leaseMs = count('The time that is left to settle the records or to extend their lease.')
 const why = z
-  .enum(['no-records', 'paused', 'owned-by-members', 'open-full'])
+  .enum(['no-records', 'paused', 'owned-by-members', 'open-full', 'limited'])
   .describe(
-    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.',
+    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.',
   )
 const lost = z
   .array(recordIdSchema)
@@ -90,6 +101,7 @@ const nextHeaders = lostHeaders.extend({
   'Synod-Lease-Ms': leaseMs,
   'Synod-Attempt': attemptSchema,
   'Synod-Source': sourceSchema,
+  'Synod-Topic-Id': topicIdSchema,
   'Synod-Fence': fenceSchema.optional(),
   ...valueHeaderShape,
   'Record-Tombstone': z.string().optional().describe('`true` if the record has no value.'),
@@ -113,6 +125,7 @@ const fetchedSchema = z
   .object({
     delivery: deliverySchema.optional(),
     leaseMs,
+    topicId: topicIdSchema,
     records: z.array(leasedRecordSchema),
     why: why.optional(),
     lost: lost.optional(),
@@ -191,8 +204,8 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       access: 'consume',
       summary: 'Report the outcome of leased records, or extend their lease',
       description:
-        '`done` still counts after the lease has expired, unless another worker has received the record. In an ' +
-        'ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.',
+        '`done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received ' +
+        'the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB.',
       request: { params: groupParams, body: { content: json(settlementSchema, SETTLEMENT), required: true } },
       responses: {
         200: jsonResponse('The outcome is stored.', settledSchema),

@@ -2,6 +2,7 @@ import { SynodError } from '../../errors.ts'
 import type { LeasedRecord } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
 import type { RecordId } from '../../types/group-status.ts'
+import type { Holder } from '../../types/holder.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
 import { recordJson } from './record-json.ts'
 
@@ -13,6 +14,8 @@ export const OFFSET_MAX = 10 ** 15 - 1
 const RECORD_ID_HINT = 'Name a record as partition@offset, such as "0@17".'
 /** The longest delay that a worker can request for a failed record: 12 hours. */
 export const DELAY_MS_MAX = 43_200_000
+/** How long a released record waits by default. Without a delay, a worker that cannot take it yet would spin. */
+export const RELEASE_DELAY_MS = 1_000
 
 /** Errors: 'invalid-parameter'. */
 export function checkGroupName(name: string): void {
@@ -28,6 +31,11 @@ export function checkMemberName(name: string): void {
   throw new SynodError('invalid-parameter', `'${name.slice(0, 80)}' is not a valid member name.`, {
     hint: `Use 1 to ${GROUP_LIMITS.memberBytes} letters, digits, dots, underscores and dashes. Begin with a letter or a digit.`,
   })
+}
+
+/** Names the holder of a delivery: by the name that the worker chose, or else by its credentials or address. */
+export function workerName(member: string | undefined, holder: Holder | undefined): string | undefined {
+  return member ?? holder?.caller.replace(/[^ -~]/g, '?').slice(0, GROUP_LIMITS.memberBytes)
 }
 
 /** Errors: 'invalid-field'. */

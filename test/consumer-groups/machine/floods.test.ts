@@ -28,7 +28,7 @@ test('group names are bounded by topic and by shard, and a command writes only t
   assert.equal(machine.groups('t0').length, GROUP_LIMITS.groupsPerTopic)
   assert.equal(machine.groups().length, GROUP_LIMITS.groupsPerShard)
   assert.equal(machine.nextDeadline, undefined)
-  assert.ok(rowTexts(machine.takeRows()).join('').length < 300 * GROUP_LIMITS.groupsPerShard)
+  assert.ok(rowTexts(machine.takeRows()).join('').length < 400 * GROUP_LIMITS.groupsPerShard)
   machine.apply(entryOf([lease(1, 'a', 10)]))
   assert.equal(machine.takeRows().length, 3)
 

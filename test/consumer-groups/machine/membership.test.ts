@@ -91,7 +91,7 @@ test('a failure counts once, backs off from the second attempt on, and parks at 
   }
   assert.deepEqual(fail(), { nextOffset: 4, attempt: 2, isBackingOff: false })
   assert.deepEqual(fail(), { nextOffset: 4, attempt: 3, isBackingOff: true })
-  group.shard.advance(1_000)
+  group.shard.advance(1_250)
   assert.equal(group.owned('a')[0]!.isBackingOff, false)
   assert.deepEqual(fail(), { nextOffset: 5, attempt: 1, isBackingOff: false })
   assert.equal(errorOf(group.send({ kind: 'unpark', request: 'u', replay: 'all' })), 'invalid-field')

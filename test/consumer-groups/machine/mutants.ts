@@ -1,5 +1,6 @@
 // Deliberate bugs, planted from outside. The random scenarios must detect each of them.
 import { GroupAdmin } from '../../../src/consumer-groups/machine/group-admin.ts'
+import { KeyBacklogs } from '../../../src/consumer-groups/machine/key-backlogs.ts'
 import { Membership } from '../../../src/consumer-groups/machine/membership.ts'
 import { OpenRecords } from '../../../src/consumer-groups/machine/open-records.ts'
 import { OrderedDeliveries } from '../../../src/consumer-groups/machine/ordered-deliveries.ts'
@@ -55,9 +56,27 @@ export const MUTANTS: Record<string, Install> = {
   'a repeated lease gets other records': around(QueueLeases, 'lease', (lease, group, command) =>
     lease(group, { ...command, request: `other ${command.request}` }),
   ),
-  'a seek does not wait for leases': around(QueueRecords, 'seek', (seek, partition, offset) => {
-    if (partition.records !== undefined) partition.records.counts.leased = 0
+  'a seek does not wait for leases': around(QueueRecords, 'seek', function (seek, partition, offset) {
     seek(partition, offset)
+    this.finishSeek(partition)
+  }),
+  'a new record overtakes the backlog of its key': around(
+    KeyBacklogs,
+    'isBusy',
+    (_, { records }, key) => records?.isKeyBusy(key) === true,
+  ),
+  'a refill skips the records that find no room': around(KeyBacklogs, 'refill', (refill, group, command) =>
+    refill(group, { ...command, offsets: command.offsets.slice(0, 1) }),
+  ),
+  'a seek keeps the backlogs': around(KeyBacklogs, 'seek', () => {}),
+  'a trim keeps the backlogs': around(KeyBacklogs, 'trim', () => {}),
+  'retries starve new records': around(QueueLeases, 'lease', (lease, group, command) => {
+    group.isNewFirst = false
+    return lease(group, command)
+  }),
+  'a revived record overlaps with another one of its key': around(OpenRecords, 'isKeyLeased', () => false),
+  'extensions pass the time limit': around(ShardState, 'extend', function (extend, delivery) {
+    return extend(Object.assign(delivery, { leasedAt: this.now }))
   }),
   'key hashes are read from the position': around(QueueLeases, 'lease', (lease, group, command) => {
     const logs = command.logs.map((log) => ({
@@ -112,6 +131,18 @@ export const MUTANTS: Record<string, Install> = {
     },
   ),
 
+  'the silence of a member is not counted': around(OrderedPartitions, 'countSilence', () => {}),
+  'silence parks a record that was not alone': around(
+    OrderedPartitions,
+    'countSilence',
+    (count, partition) => {
+      partition.silence &&= { ...partition.silence, isAlone: true }
+      count(partition)
+    },
+  ),
+  'a reconnect costs an attempt': around(Membership, 'join', (join, group, joining) =>
+    join(group, { ...joining, isResumed: false }),
+  ),
   'a seek keeps the fence': around(OrderedPartitions, 'raiseFence', (raise, partition, cause) => {
     if (cause !== 'seek') raise(partition, cause)
   }),

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict'
+import { backoffMs } from '../../../src/consumer-groups/machine/policy.ts'
 import type { Outcome } from '../../../src/consumer-groups/machine/runs.ts'
+import type { Silence } from '../../../src/types/consumer-groups.ts'
 import type { GroupConfig } from '../../../src/types/group-settings.ts'
 
 /** The rules of one ordered partition. The machine chooses holders and fences, and `grant` checks that it may. */
 export class NaivePartition {
+  readonly #index: number
   next = 0
   start = 0
   lost = 0
@@ -21,6 +24,12 @@ export class NaivePartition {
   /** The offsets of a delivery that kept expiring. */
   #suspects: number[] = []
   #highestFence = 0
+  /** What the member with `fence` held when it fell silent. */
+  silence: (Silence & { fence: number; next: number }) | undefined
+
+  constructor(index: number) {
+    this.#index = index
+  }
 
   grant(holder: string | number, fence: number): void {
     assert.ok(this.holder === undefined || this.holder === holder, 'a partition has two holders')
@@ -40,15 +49,17 @@ export class NaivePartition {
     if (next > this.next) this.#moveTo(next)
   }
 
-  fail({ as, delayMs }: Outcome, { attemptsMax, retryMs }: GroupConfig, now: number): void {
+  fail({ as, delayMs, park }: Outcome, config: GroupConfig, now: number): void {
     if (this.next < this.start) return this.skipTrimmed()
-    if (++this.attempts === attemptsMax) {
+    if (as === 'released') return void (this.retryAt = now + (delayMs ?? 0))
+    if (++this.attempts === config.attemptsMax || park === true) {
       this.parked.push(this.next)
-      this.#moveTo(this.next + 1)
-    } else if (as === 'abandoned') this.expiries++
-    else
-      this.retryAt =
-        now + (delayMs ?? (this.attempts === 1 ? 0 : Math.min(300_000, retryMs * 2 ** (this.attempts - 2))))
+      return this.#moveTo(this.next + 1)
+    }
+    this.expiries = as === 'abandoned' ? this.expiries + 1 : 0
+    const retry = (as === 'abandoned' ? this.expiries : this.attempts) - 1
+    const backoff = retry === 0 ? 0 : backoffMs(config, retry, { partition: this.#index, offset: this.next })
+    this.retryAt = now + (as === 'abandoned' ? backoff : (delayMs ?? backoff))
   }
 
   expire(config: GroupConfig, now: number): void {
@@ -56,8 +67,22 @@ export class NaivePartition {
     if (this.isSuspect(config)) this.#suspects.push(...this.leased)
   }
 
+  /** The member that owns the partition will not return. */
+  crash(config: GroupConfig, now: number): void {
+    const { silence, next } = this
+    this.silence = undefined
+    if (silence === undefined || silence.fence !== this.fence || silence.next !== next) return
+    const wouldParkInnocent = !silence.isAlone && this.attempts + 1 === config.attemptsMax
+    if (!wouldParkInnocent) this.fail({ as: 'abandoned' }, config, now)
+    if (
+      wouldParkInnocent ||
+      (this.next === next && (this.expiries >= 2 || this.attempts + 1 === config.attemptsMax))
+    )
+      for (let offset = next; offset < silence.endOffset; offset++) this.#suspects.push(offset)
+  }
+
   isSuspect({ attemptsMax }: GroupConfig): boolean {
-    const isLastRetry = this.attempts > 0 && this.attempts + 1 === attemptsMax
+    const isLastRetry = this.expiries > 0 && this.attempts + 1 === attemptsMax
     return this.expiries >= 2 || isLastRetry || this.#suspects.includes(this.next)
   }
 

@@ -64,7 +64,7 @@ test('the first retry is immediate, and later ones back off', () => {
     fail()
     group.shard.advance(delayMs - 1)
     assert.deepEqual(group.tryLease(), NONE)
-    group.shard.advance(1)
+    group.shard.advance(1 + delayMs / 4)
     assert.ok(group.shard.last.changed.has(group.state))
   }
   assert.deepEqual(partitionView(group.state, 0, undefined, 0).stuck, {
@@ -74,7 +74,7 @@ test('the first retry is immediate, and later ones back off', () => {
 })
 
 test('a record that kills its workers is isolated and then parked', () => {
-  const group = new TestGroup('ordered', [2], { attemptsMax: 3 })
+  const group = new TestGroup('ordered', [2], { attemptsMax: 3, retryMs: 0 })
   for (const expected of ['0@0 0@1', '0@0 0@1', '0@0', '0@1']) {
     assert.equal(text(group.lease()), expected)
     group.shard.advance(LEASE_MS)
@@ -83,7 +83,7 @@ test('a record that kills its workers is isolated and then parked', () => {
 })
 
 test('isolation covers the whole delivery that kept expiring, and ends behind it', () => {
-  const group = new TestGroup('ordered', [5])
+  const group = new TestGroup('ordered', [5], { retryMs: 0 })
   for (const _ of upTo(2)) {
     group.lease(3)
     group.shard.advance(LEASE_MS)
@@ -99,7 +99,7 @@ test('without room to park it, a record stays at the position', () => {
   const group = new TestGroup('ordered', [3], { attemptsMax: 1, openMax: 1 })
   for (const _ of upTo(2)) group.settle(group.lease(), ALL_FAILED)
   assert.equal(group.shard.machine.blockedBy(group.state), 'parked')
-  assert.equal(text(group.lease()), '0@1')
+  assert.equal(text(group.lease(1)), '0@1')
 })
 
 test('after a seek, a delivery commits nothing but blocks its partition until it has finished', () => {

@@ -14,9 +14,9 @@ const LOG_END = 1e6
 export class OrderedScenario {
   readonly #random: Random
   readonly #group: TestGroup
-  readonly #naive = [new NaivePartition(), new NaivePartition()]
+  readonly #naive = [new NaivePartition(0), new NaivePartition(1)]
   /** Each member gets a response to a heartbeat after every entry, and relies on the longest lease that it was given. */
-  readonly #members = new Map<string, { instance: string; leaseEndsAt: number }>()
+  readonly #members = new Map<string, { instance: string; leaseEndsAt: number; isDraining?: true }>()
   readonly #instances: MemberInstance[] = []
   readonly #claims: (Claim & { member: string })[] = []
   readonly #leases: Lease[] = []
@@ -39,6 +39,7 @@ export class OrderedScenario {
     for (const naive of this.#naive) {
       if (naive.until > shard.at) continue
       if (naive.holder === naive.fence) naive.expire(state.config, shard.at)
+      else naive.crash(state.config, shard.at)
       naive.free()
     }
   }
@@ -48,7 +49,8 @@ export class OrderedScenario {
     const random = this.#random
     if (random.chance(0.12)) return this.#administer()
     if (!random.chance(this.#memberShare)) return random.chance(0.5) ? this.#lease() : this.#settle()
-    if (random.chance(0.6)) return this.#commit()
+    if (random.chance(0.3)) return this.#report()
+    if (random.chance(0.5)) return this.#commit()
     return random.chance(0.5) ? this.#join() : this.#leave()
   }
 
@@ -76,7 +78,9 @@ export class OrderedScenario {
       )
       if (owner === undefined) {
         assert.ok(
-          naive.holder === undefined ? this.#members.size === 0 : naive.until < Infinity,
+          naive.holder === undefined
+            ? [...this.#members.values()].every(({ isDraining }) => isDraining)
+            : naive.until < Infinity,
           'a partition has no owner',
         )
         continue
@@ -91,6 +95,8 @@ export class OrderedScenario {
         'a handover is too early',
       )
       naive.until = releaseBy
+      if (this.#members.get(owner)!.isDraining)
+        assert.ok(releaseBy < Infinity, 'a stopping member keeps a partition')
     }
     for (const member of this.#members.values())
       member.leaseEndsAt = Math.max(member.leaseEndsAt, shard.at + state.config.leaseMs)
@@ -110,7 +116,9 @@ export class OrderedScenario {
       'members are not notified',
     )
     this.#views = views
-    const loads = pluck(owned, 'length')
+    const loads = [...this.#members.values()].flatMap(({ isDraining }, index) =>
+      isDraining ? [] : owned[index]!.length,
+    )
     if (this.#naive.every(({ until }) => until === Infinity))
       assert.ok(Math.max(...loads) - Math.min(...loads) <= 1)
   }
@@ -118,28 +126,59 @@ export class OrderedScenario {
   #join(): void {
     const member = this.#random.pick(['a', 'b', 'c'])
     const instance = this.#group.newRequest()
-    this.#group.join(member, instance)
+    const isResumed = this.#random.chance(0.4)
+    this.#group.send({ kind: 'join', member, instance, isResumed })
     this.#members.set(member, { instance, leaseEndsAt: 0 })
     this.#instances.push({ member, instance })
-    for (const naive of this.#naive) if (naive.holder === member) naive.fence = undefined
+    for (const naive of this.#naive) {
+      if (naive.holder !== member) continue
+      if (!isResumed) naive.crash(this.#group.state.config, this.#group.shard.at)
+      naive.fence = undefined
+    }
   }
 
   #leave(): void {
     const { member = '', instance = '' } = recent(this.#random, this.#instances) ?? {}
-    const why = this.#random.pick(['left', 'removed'] as const)
+    const why = this.#random.pick(['left', 'removed', 'expired', 'draining'] as const)
     this.#group.leave(member, why, instance)
     const known = this.#members.get(member)
     const isCurrent = known?.instance === instance
+    if (why === 'draining') return void (isCurrent && (known.isDraining = true))
+    const { state, shard } = this.#group
+    const hasStopped = why === 'left' || (why === 'expired' && state.longLeaseEndsAt <= shard.at)
     if (isCurrent) this.#members.delete(member)
     for (const [index, naive] of this.#naive.entries()) {
       const isOwner = isCurrent && naive.holder === member
-      if (why === 'left' && (isOwner || naive.holder === instance)) naive.free()
+      if (why === 'expired' && isOwner) naive.crash(state.config, shard.at)
+      if ((hasStopped && isOwner) || (why === 'left' && naive.holder === instance)) naive.free()
       else if (isOwner) {
         const until = this.#group.state.partitions[index]!.releaseBy ?? 0
-        assert.ok(until >= Math.min(naive.until, known.leaseEndsAt), 'a removed member may still be working')
+        assert.ok(
+          why === 'expired' || until >= Math.min(naive.until, known.leaseEndsAt),
+          'a removed member may still be working',
+        )
         Object.assign(naive, { holder: instance, fence: undefined, until })
       }
     }
+  }
+
+  /** A member asks for more time, or its broker reports that it is silent. */
+  #report(): void {
+    const { state, shard } = this.#group
+    const claim = recent(this.#random, this.#claims)
+    if (claim === undefined) return
+    const naive = this.#naive[claim.partition]!
+    const isAlone = this.#random.chance(0.5)
+    const silence = { ...claim, isAlone, endOffset: naive.next + (isAlone ? 1 : 4) }
+    const isExtension = this.#random.chance(0.3)
+    this.#group.commit(claim.member, isExtension ? { extend: [claim] } : { silent: [silence] })
+    if (claim.fence !== naive.fence) return
+    if (isExtension) naive.until = Math.max(naive.until, shard.at + state.config.leaseMs)
+    else naive.silence = { ...silence, next: naive.next }
+    assert.ok(
+      (state.partitions[claim.partition]!.releaseBy ?? Infinity) >= naive.until,
+      'an extension is ignored',
+    )
   }
 
   #commit(): void {
@@ -150,9 +189,10 @@ export class OrderedScenario {
     const naive = this.#naive[claim.partition]!
     const offset = Math.max(0, naive.next + random.pick([-1, 0, 0, 3]))
     const [isFailure, isRelease] = [random.chance(0.4), random.chance(0.2)]
+    const failure = random.pick([{}, {}, { park: true }, { isReleased: true, delayMs: 2_000 }])
     const fenced = group.commit(claim.member, {
       ...(isFailure
-        ? { failed: [{ ...claim, offset }] }
+        ? { failed: [{ ...claim, ...failure, offset }] }
         : { positions: [{ ...claim, nextOffset: offset, logStart: naive.start }] }),
       release: isRelease ? [claim] : [],
     })
@@ -161,7 +201,11 @@ export class OrderedScenario {
     if (!isFailure) naive.skipTrimmed()
     naive.commit(offset)
     if (isFailure && offset === naive.next) {
-      naive.fail({ as: 'failed' }, group.state.config, group.shard.at)
+      naive.fail(
+        { ...failure, as: failure.isReleased ? 'released' : 'failed' },
+        group.state.config,
+        group.shard.at,
+      )
       naive.fence = undefined
     }
     if (isRelease) naive.free()
@@ -169,7 +213,9 @@ export class OrderedScenario {
 
   #lease(): void {
     const { shard, state, availability } = this.#group
-    const ready = this.#naive.filter(({ holder, retryAt }) => holder === undefined && retryAt <= shard.at)
+    const ready = this.#naive.filter(
+      ({ holder, retryAt }) => holder === undefined && retryAt <= shard.at && this.#members.size === 0,
+    )
     const lease = this.#group.tryLease(3)
     assert.equal(availability.deliveries, ready.length)
     if ('why' in lease) return assert.equal(ready.length, 0)
@@ -199,7 +245,7 @@ export class OrderedScenario {
       if (as === 'done' && offset === naive.next) naive.commit(offset + 1)
       if (as === 'done' || as === undefined) continue
       naive.leased = isHolder ? naive.leased.filter((other) => other < offset) : []
-      if (isHolder && as !== 'released' && offset === naive.next) naive.fail(outcome!, state.config, shard.at)
+      if (isHolder && offset === naive.next) naive.fail(outcome!, state.config, shard.at)
     }
     for (const { offset } of recordsOf(how.ack!))
       assert.ok(offset < naive.next || pluck(lost, 'offset').includes(offset))
@@ -224,7 +270,7 @@ export class OrderedScenario {
       group.trim(partition, naive.start)
     } else if (action === 'grow') {
       group.logs.push({ partition: this.#naive.length, start: 0, end: LOG_END })
-      group.send({ kind: 'grow', partitions: this.#naive.push(new NaivePartition()) })
+      group.send({ kind: 'grow', partitions: this.#naive.push(new NaivePartition(this.#naive.length)) })
     } else group.alter({ config: { leaseMs: random.pick([5_000, LEASE_MS, 4 * LEASE_MS]) } })
   }
 }

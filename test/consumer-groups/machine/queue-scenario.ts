@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import type { AlterCommand, Lease } from '../../../src/consumer-groups/machine/commands.ts'
 import { recordsOf } from '../../../src/consumer-groups/machine/runs.ts'
+import type { Backlog } from '../../../src/consumer-groups/machine/state.ts'
 import { pluck, upTo } from '../../support/lists.ts'
 import type { Random } from '../../support/random.ts'
 import { NaiveQueue } from './naive-queue.ts'
@@ -17,16 +18,24 @@ export class QueueScenario {
   readonly #leases: (Lease & { request: string })[] = []
   readonly #seeks: Partial<AlterCommand>[] = []
 
+  #hasCut = false
+
   constructor(random: Random, shard: TestShard) {
     const config = {
       attemptsMax: random.pick([1, 2, 4, null]),
-      openMax: random.pick([6, 40]),
+      openMax: random.pick([6, 40, 320]),
+      timeoutMs: random.pick([null, 45_000]),
+      concurrencyMax: random.pick([null, null, 4]),
       order: random.pick(['none', 'key'] as const),
     }
     this.#random = random
     this.#group = new TestGroup('queue', [0], config, shard)
     this.#naive = new NaiveQueue(this.#group.state.config)
     this.#addPartition()
+  }
+
+  get #backlogs(): Backlog[] {
+    return this.#group.state.partitions.flatMap(({ backlogs }) => [...(backlogs?.values() ?? [])])
   }
 
   timePassed(): void {
@@ -38,6 +47,7 @@ export class QueueScenario {
     const log = random.pick(this.#group.logs)
     log.end = Math.min(RECORDS, log.end + random.integer(3))
     if (random.chance(0.15)) this.#administer()
+    else if (this.#backlogs.length > 0 && random.chance(0.3)) this.#refill()
     else if (random.chance(0.5)) this.#lease()
     else this.#settle()
     this.#naive.applyTrimsAndSeeks()
@@ -46,13 +56,17 @@ export class QueueScenario {
   check(): void {
     const { partitions, lost, open, parked, deliveries } = this.#group.state
     const naive = this.#naive
-    for (const { index, next, records } of partitions) {
-      const states = upTo(RECORDS).map(
-        (offset) => records?.get(offset)?.state ?? (offset < next ? 'closed' : 'new'),
-      )
+    for (const { index, next, records, backlogs } of partitions) {
+      const states = naive.partitions[index]!.records.map(({ offset, key }) => {
+        const isSkipped = offset >= (backlogs?.get(key!)?.from ?? Infinity)
+        return records?.get(offset)?.state ?? (offset >= next ? 'new' : isSkipped ? 'skipped' : 'closed')
+      })
       assert.equal(states.join(), pluck(naive.partitions[index]!.records, 'state').join())
     }
-    assert.equal(lost, naive.lost)
+    // The trimmed records of a backlog count when it ends, unless a seek has cut it.
+    const counted = pluck(this.#backlogs, 'count').reduce((a, b) => a + b, 0)
+    assert.ok(lost <= naive.lost && counted >= naive.inState('skipped').length)
+    if (!this.#hasCut) assert.equal(lost + counted - naive.inState('skipped').length, naive.lost)
     assert.equal(open, naive.inState('leased', 'waiting', 'parked').length)
     assert.equal(parked, naive.inState('parked').length)
     assert.equal(deliveries.size, new Set(pluck(naive.inState('leased'), 'holder')).size)
@@ -65,11 +79,12 @@ export class QueueScenario {
     const request = repeated?.request ?? group.newRequest()
     const held = this.#naive.held(this.#leases.findLast((lease) => lease.request === request)?.delivery)
     const { records: predicted } = group.availability
+    const backlogs = new Set(this.#backlogs.map(({ partition, key }) => `${partition} ${key}`))
     const result = group.tryLease(limit, request)
     const { delivery = 0, runs = [], attempts = [] } = 'why' in result ? {} : result
     if (held.length > 0) return assert.equal(delivery, held[0]!.holder)
 
-    const expected = this.#naive.lease(delivery, limit, group.logs)
+    const expected = this.#naive.lease(delivery, limit, group.logs, backlogs)
     assert.equal(text(recordsOf(runs)), text(expected))
     assert.deepEqual(attempts, pluck(expected, 'attempts'))
     assert.ok(predicted >= expected.length, 'a waiting fetch would miss records')
@@ -77,18 +92,37 @@ export class QueueScenario {
     else this.#leases.push({ ...result, request })
   }
 
+  /** Plays the coordinator, which may have read only a part of the log, and may repeat the command. */
+  #refill(): void {
+    const backlog = this.#random.pick(this.#backlogs)
+    const { partition, key, from } = backlog
+    const { state, shard } = this.#group
+    const to = Math.min(state.partitions[partition]!.next, from + this.#random.pick([2, RECORDS]))
+    const { records } = this.#naive.partitions[partition]!
+    const offsets = pluck(
+      records.slice(from, to).filter((record) => record.key === key),
+      'offset',
+    )
+    this.#naive.refill(partition, key, Math.min(offsets.length, shard.machine.wantedCount(backlog)))
+    this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
+    if (backlog.from !== from) this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
+  }
+
   #settle(): void {
     const lease = recent(this.#random, this.#leases)
     if (lease === undefined) return
     const naive = this.#naive
     const { how, outcomes } = randomSettle(this.#random, lease)
+    const isLive = naive.held(lease.delivery).length > 0
     const { lost, expiresAt } = this.#group.settle(lease, how)
     const isLost = (id: (typeof lost)[number]) => lost.some((other) => text([other]) === text([id]))
     if (how.extend === false) assert.ok(!naive.held(lease.delivery).some(isLost))
     for (const [id, outcome] of outcomes) if (outcome !== undefined) naive.settle(lease.delivery, id, outcome)
     for (const id of recordsOf(how.ack!))
       assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
-    assert.equal(expiresAt !== undefined, how.extend === true && naive.extend(lease.delivery))
+    const rest = outcomes.flatMap(([id, outcome]) => (outcome === undefined ? id : []))
+    naive.applyTrimsAndSeeks()
+    assert.equal(expiresAt !== undefined, how.extend === true && naive.extend(lease.delivery, rest, isLive))
   }
 
   #administer(): void {
@@ -98,11 +132,13 @@ export class QueueScenario {
     const naive = this.#naive.partitions[partition]!
     const action = random.pick(['seek', 'repeat', 'trim', 'grow', 'replay', 'dismiss'] as const)
     if (action === 'seek') {
-      naive.seekTo = random.integer(end + 1)
+      const nextOffset = random.integer(end + 1)
+      this.#naive.seek(partition, nextOffset)
+      this.#hasCut ||= this.#backlogs.length > 0
       this.#seeks.push({
         request: group.newRequest(),
         ifRevision: group.state.revision,
-        seek: [{ partition, nextOffset: naive.seekTo }],
+        seek: [{ partition, nextOffset }],
       })
       group.alter(this.#seeks.at(-1)!)
     } else if (action === 'repeat') group.send({ request: '', ...recent(random, this.#seeks), kind: 'alter' })

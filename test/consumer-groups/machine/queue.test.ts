@@ -65,16 +65,62 @@ for (const waitMs of [0, LEASE_MS])
     assert.equal(text(group.lease()), '0@0 0@1')
   })
 
-test('the backoff doubles up to five minutes, and needs no tick', () => {
-  const group = new TestGroup('queue', [1], { retryMs: 100_000 })
-  for (const delayMs of [100_000, 200_000, 300_000]) {
+test('the backoff doubles up to retryMaxMs, and needs no tick', () => {
+  const group = new TestGroup('queue', [1], { retryMs: 100_000, retryMaxMs: 300_000 })
+  for (const delayMs of [100_000, 200_000, 300_000, 300_000]) {
     group.settle(group.lease(), { rest: { as: 'failed' } })
-    assert.equal(group.availability.retryAt, group.shard.at + delayMs)
+    const retryAt = group.availability.retryAt!
+    assert.ok(retryAt >= group.shard.at + delayMs && retryAt <= group.shard.at + 1.25 * delayMs)
     assert.equal(group.shard.machine.nextDeadline, undefined)
-    group.shard.at += delayMs - 1
+    group.shard.at = retryAt - 1
     assert.deepEqual(group.tryLease(), NONE)
     group.shard.at++
   }
+})
+
+test('by default, retries span eight to ten hours, and records that failed together return apart', () => {
+  const group = new TestGroup('queue', [1])
+  while (group.state.parked === 0) {
+    group.settle(group.lease(), { rest: { as: 'failed' } })
+    group.shard.at = group.availability.retryAt ?? group.shard.at
+  }
+  assert.ok(group.shard.at > 8 * 3_600_000 && group.shard.at < 10 * 3_600_000)
+  const many = new TestGroup('queue', [100])
+  many.settle(many.lease(100), { rest: { as: 'failed' } })
+  many.shard.advance(1_125)
+  assert.ok(Math.abs(many.availability.records - 50) < 10)
+})
+
+test('retries and new records take turns', () => {
+  const group = new TestGroup('queue', [3])
+  for (const expected of ['0@0', '0@0', '0@1', '0@0', '0@2']) {
+    const lease = group.lease(1)
+    assert.equal(text(lease), expected)
+    group.settle(lease, expected === '0@0' ? { rest: { as: 'released' } } : ALL_DONE)
+  }
+})
+
+for (const ratePerSecond of [1, 7, 300])
+  test(`greedy workers begin ${ratePerSecond} attempts per second, also after a long rest`, () => {
+    const group = new TestGroup('queue', [10_000], { ratePerSecond })
+    group.shard.advance(60_000)
+    let count = 0
+    while (group.shard.at < 62_000) {
+      count += group.lease(1_000).attempts.length
+      assert.deepEqual(group.tryLease(), { why: 'limited' })
+      group.shard.at = Math.max(group.availability.retryAt!, group.shard.at + 20)
+    }
+    assert.ok(count >= 2 * ratePerSecond && count <= 2.1 * ratePerSecond, `${count} attempts`)
+  })
+
+test('the time limit ends the extensions, and fails the attempt with a reason', () => {
+  const group = new TestGroup('queue', [1], { timeoutMs: 40_000, attemptsMax: 1 })
+  const lease = group.lease()
+  group.shard.advance(20_000)
+  assert.equal(group.settle(lease, { extend: true }).expiresAt, 41_000)
+  group.shard.advance(21_000)
+  assert.equal(text(group.settle(lease, { extend: true }).lost), '0@0')
+  assert.match(group.parked[0]!.reason!, /timeoutMs of 40000/)
 })
 
 test('a release is not an attempt', () => {
@@ -90,12 +136,20 @@ test('an extension restarts the lease, and a lower leaseMs does not shorten it',
   assert.equal(group.settle(lease, { extend: true }).expiresAt, 31_000)
   group.alter({ config: { leaseMs: 5_000 } })
   assert.equal(group.settle(lease, { extend: true }).expiresAt, 31_000)
+})
+
+test('a late extension revives the records that no other worker has got', () => {
+  const group = new TestGroup('queue', [2])
+  const late = group.lease()
   group.shard.advance(LEASE_MS)
-  assert.equal(text(group.settle(lease, { extend: true }).lost), '0@0')
+  group.lease(1)
+  const { lost, expiresAt } = group.settle(late, { extend: true })
+  assert.deepEqual([text(lost), expiresAt], ['0@0', 2 * LEASE_MS])
+  assert.deepEqual(group.tryLease(), NONE)
 })
 
 test('a record is leased alone after two expiries', () => {
-  const group = new TestGroup('queue', [9])
+  const group = new TestGroup('queue', [2], { retryMs: 0 })
   for (const _ of upTo(2)) {
     assert.equal(text(group.lease(2)), '0@0 0@1')
     group.shard.advance(LEASE_MS)
@@ -104,10 +158,14 @@ test('a record is leased alone after two expiries', () => {
   assert.ok(group.lease().isIsolated)
 })
 
-test('a record is leased alone for its last attempt, even if it never expired', () => {
-  const group = new TestGroup('queue', [2], { attemptsMax: 2 })
-  group.settle(group.lease(), ALL_FAILED)
-  assert.equal(text(group.lease()), '0@0')
+test('a record is leased alone for its last attempt only after an expiry', () => {
+  const failed = new TestGroup('queue', [2], { attemptsMax: 2 })
+  failed.settle(failed.lease(), ALL_FAILED)
+  assert.equal(text(failed.lease()), '0@0 0@1')
+  const expired = new TestGroup('queue', [2], { attemptsMax: 2 })
+  expired.lease()
+  expired.shard.advance(LEASE_MS)
+  assert.equal(text(expired.lease()), '0@0')
 })
 
 test('parked records keep a short reason, and can be listed, replayed and dismissed', () => {
@@ -167,10 +225,14 @@ test('a parked record frees its key, and waits for it again when it is replayed'
   assert.equal(text(group.lease()), '0@0')
 })
 
-test('a busy key can fill openMax, and a record with an unknown key is not leased', () => {
-  const busy = keyed([7, 7, 7, 8], { openMax: 3 })
-  busy.lease()
-  assert.equal(busy.shard.machine.blockedBy(busy.state), 'key')
+test('a busy key leaves room for other keys, and its backlog counts as lag', () => {
+  const group = keyed([...upTo(500).fill(7), 8], { openMax: 4 })
+  assert.equal(text(group.lease()), '0@0 0@500')
+  assert.equal(group.state.open, 2)
+  assert.equal(partitionView(group.state, 0, group.logs[0], 0).lag, 501)
+})
+
+test('a record with an unknown key is not leased', () => {
   const unknown = keyed([7, 8])
   unknown.logs[0]!.keys = { from: 1, hashes: [8] }
   assert.deepEqual(unknown.tryLease(), NONE)
@@ -201,6 +263,18 @@ test('a seek waits for running leases, which cannot be extended meanwhile', () =
   const after = group.lease(1)
   assert.deepEqual([text(after), after.attempts], ['0@0', [1]])
   assert.notDeepEqual(after.seekFences, before.seekFences)
+})
+
+test('a seek ends only the leases that it concerns, even within one delivery', () => {
+  const group = new TestGroup('queue', [2])
+  const lease = group.lease()
+  group.seek(0, 1)
+  group.shard.advance(20_000)
+  const { lost, expiresAt } = group.settle(lease, { extend: true })
+  assert.deepEqual([text(lost), expiresAt], ['0@1', 50_000])
+  group.shard.advance(10_000)
+  assert.equal(text(group.lease()), '0@1')
+  assert.equal(text(group.settle(lease, { ack: [[0, 0, 1]] }).lost), '')
 })
 
 for (const [direction, target, parked, leased] of [

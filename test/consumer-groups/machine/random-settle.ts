@@ -18,23 +18,25 @@ export function randomSettle(
   const rest = random.chance(0.6)
     ? { as: random.pick(['done', 'done', 'failed', 'released', 'abandoned'] as const), delayMs }
     : undefined
+  const park = random.chance(0.1)
   const ids = recordsOf(lease.runs)
   const named = ids.map(() =>
     random.chance(0.4) ? random.pick(['done', 'failed', 'released'] as const) : undefined,
   )
   const namedAs = (as: string) => ids.filter((_, index) => named[index] === as)
-  const nack = namedAs('failed').map((id) => ({ ...id, delayMs }))
+  const nack = namedAs('failed').map((id) => ({ ...id, delayMs, park }))
   return {
     how: {
       ack: toRuns(namedAs('done')),
       release: toRuns(namedAs('released')),
+      delayMs,
       nack,
       rest,
       extend: random.chance(0.4),
     },
     outcomes: named.map((as, index) => [
       ids[index]!,
-      as === undefined ? rest : { as, delayMs: as === 'failed' ? delayMs : undefined },
+      as === undefined ? rest : { as, delayMs, park: as === 'failed' && park },
     ]),
   }
 }

@@ -49,7 +49,7 @@ test('a member follows a pause, a seek and added partitions', async (t) => {
   const { source, fence } = a.held.get(0)!
   await alter({ paused: true, seek: [{ partition: 0, nextOffset: 3 }] })
   await expect(a, ['revoked 0 seek', 'assigned 0@3'])
-  assert.deepEqual(a.config, { paused: true, leaseMs: LEASE_MS })
+  assert.deepEqual(a.config, { paused: true, leaseMs: LEASE_MS, timeoutMs: null })
   assert.notEqual(a.held.get(0)?.source, source)
   assert.deepEqual(
     await cluster.finish(a.commit({ positions: [{ partition: 0, fence, nextOffset: 5 }] })),

@@ -27,7 +27,7 @@ test('a coordinator that is cut off renews nothing, and its successor keeps the 
   const b = await join('b', [])
   cluster.isolate(leader)
   await cluster.refused(a.commit({ positions: [{ ...a.claim(), nextOffset: 1 }] }), 'outcome-unknown')
-  await expect(a, ['revoked 0 lease', 'ended outcome-unknown'])
+  await expect(a, ['revoked 0 unconfirmed', 'ended outcome-unknown'])
   await expect(b, FIRST, 2 * LEASE_MS)
 })
 
@@ -50,7 +50,7 @@ test('a pause of all brokers removes no member, and the owner continues under a 
     [...coordinator.leadership.machine.groups()[0]!.members.values()].map(({ id }) => id)
   const before = memberIds()
   cluster.clock.standStill(3 * LEASE_MS)
-  await expect(a, ['revoked 0 lease', 'assigned 0@0'], LEASE_MS)
+  await expect(a, ['revoked 0 unconfirmed', 'assigned 0@0'], LEASE_MS)
   assert.deepEqual(memberIds(), before)
 })
 
@@ -60,7 +60,7 @@ test('a lease that is shortened below the age of the last heartbeat disturbs no 
   await cluster.pass(6_000)
   await alter({ config: { leaseMs: LEASE_MS } })
   await cluster.pass(6_000)
-  assert.deepEqual([a.events, a.config], [[], { paused: false, leaseMs: LEASE_MS }])
+  assert.deepEqual([a.events, a.config], [[], { paused: false, leaseMs: LEASE_MS, timeoutMs: null }])
 })
 
 test('a replaced instance outlives the late join of a dead client, but not that of a live one', async (t) => {

@@ -33,7 +33,7 @@ test('administering groups', async (t) => {
     await api.put(group).send({ mode: null, from: '0@99' }).expect(200).expect(fields({ positions }))
     const differences = [
       { field: 'mode', asked: 'ordered', actual: 'queue' },
-      { field: 'config.attemptsMax', asked: null, actual: 5 },
+      { field: 'config.attemptsMax', asked: null, actual: 20 },
     ]
     await api
       .put(group)

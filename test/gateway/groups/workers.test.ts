@@ -59,7 +59,12 @@ test('HTTP workers', async (t) => {
   await t.test('settle gives each record its own outcome, and extends the rest', async () => {
     const { group, fetch } = await scene([4], QUEUE)
     const { delivery } = await fetch()
-    const outcomes = { done: ['0@0'], failed: [{ record: '0@1', delayMs: null }], released: ['0@2'] }
+    const outcomes = {
+      done: ['0@0'],
+      failed: [{ record: '0@1', delayMs: null }],
+      released: ['0@2'],
+      delayMs: 0,
+    }
     const { body } = await api
       .post(`${group}/settle`)
       .send({ delivery, ...outcomes, extend: true })
@@ -68,6 +73,17 @@ test('HTTP workers', async (t) => {
     const { records } = await fetch(`done=${delivery}`)
     const attempts = records.map(({ offset, attempt }: Record<string, number>) => [offset, attempt])
     assert.deepEqual(Object.fromEntries(attempts), { 1: 2, 2: 1 })
+  })
+
+  await t.test('a worker postpones a record without an attempt, and fails another for good', async () => {
+    const { group, fetch } = await scene([2], QUEUE)
+    const first = await fetch('limit=1')
+    const second = await fetch(`released=${first.delivery}`)
+    assert.deepEqual(second.ids, ['0@1'])
+    const third = await fetch(`failed=${second.delivery}&park=true&wait=20s`)
+    assert.deepEqual([third.ids, third.records[0].attempt], [['0@0'], 1])
+    await api.get(group).expect(fields({ parked: 1 }))
+    await api.post(`${group}-missing/next?create=false`).expect(problem('group-not-found'))
   })
 
   await t.test(

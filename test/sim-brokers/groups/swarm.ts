@@ -12,7 +12,13 @@ export type Style = (typeof STYLES)[number]
 
 export const ADMIN_ACTIONS = ['describe', 'seek', 'pause', 'lease', 'unpark', 'remove', 'grow'] as const
 
-export interface GroupsSwarm extends BrokersSwarm, Pick<GroupConfig, 'attemptsMax' | 'retryMs' | 'openMax'> {
+export interface GroupsSwarm
+  extends
+    BrokersSwarm,
+    Pick<
+      GroupConfig,
+      'attemptsMax' | 'retryMs' | 'openMax' | 'timeoutMs' | 'concurrencyMax' | 'ratePerSecond'
+    > {
   /** One group for each. */
   readonly styles: readonly Style[]
   readonly consumedTopic: string
@@ -77,5 +83,8 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
     coordinatorPauseEveryMs: every(0.3),
     coordinatorCutEveryMs: every(0.3),
     clusterPauseEveryMs: every(0.1),
+    timeoutMs: random.pick([null, null, 1.5 * LEASE_MS]),
+    concurrencyMax: random.pick([null, null, 4]),
+    ratePerSecond: random.pick([null, null, 100]),
   }
 }

@@ -34,7 +34,8 @@ export class TestedGroup {
   readonly #stage: Stage
 
   constructor(name: string, style: Style, topic: Topic, stage: Stage) {
-    const { attemptsMax, retryMs, openMax, hasDeadLetters } = stage.context.swarm
+    const { attemptsMax, retryMs, openMax, timeoutMs, concurrencyMax, ratePerSecond, hasDeadLetters } =
+      stage.context.swarm
     this.name = name
     this.style = style
     this.topic = topic
@@ -43,6 +44,10 @@ export class TestedGroup {
     this.mode = style === 'queue' || style === 'keyed' ? 'queue' : 'ordered'
     this.config = {
       leaseMs: LEASE_MS,
+      timeoutMs,
+      retryMaxMs: 1_000,
+      concurrencyMax: this.mode === 'queue' ? concurrencyMax : null,
+      ratePerSecond: this.mode === 'queue' ? ratePerSecond : null,
       attemptsMax,
       retryMs,
       order: style === 'keyed' ? 'key' : 'none',

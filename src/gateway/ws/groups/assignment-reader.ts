@@ -22,6 +22,13 @@ export interface ReadPosition {
   sentOffset: number
 }
 
+interface ReaderListener<Position> {
+  /** The reader has skipped the records between `fromOffset` and the position. */
+  onTrimmed(position: Position, fromOffset: number): void
+  /** The most records that may be sent now. The outbox must be woken when it rises from 0. */
+  recordsMax(): number
+}
+
 /**
  * Sends the records of a member's partitions. Each change of the partitions discards what was read ahead, so no record
  * can follow the frame that announces the change.
@@ -29,7 +36,7 @@ export interface ReadPosition {
 export class AssignmentReader<Position extends ReadPosition> {
   readonly #context: ConsumerContext
   readonly #outbox: Outbox
-  readonly #onTrimmed: (position: Position, fromOffset: number) => void
+  readonly #listener: ReaderListener<Position>
   #topic: Topic
   #positions: ReadonlyMap<number, Position> = new Map()
   #follower: TopicFollower | undefined
@@ -37,15 +44,10 @@ export class AssignmentReader<Position extends ReadPosition> {
   /** The most records that the member has asked for at once. */
   #turnRecords = TURN_RECORDS_MIN
 
-  /** `onTrimmed`: the reader has skipped the records between `fromOffset` and the position. */
-  constructor(
-    context: ConsumerContext,
-    outbox: Outbox,
-    onTrimmed: (position: Position, fromOffset: number) => void,
-  ) {
+  constructor(context: ConsumerContext, outbox: Outbox, listener: ReaderListener<Position>) {
     this.#context = context
     this.#outbox = outbox
-    this.#onTrimmed = onTrimmed
+    this.#listener = listener
     this.#topic = context.group.topic
     outbox.signal.addEventListener('abort', () => this.#follower?.stop())
   }
@@ -58,6 +60,7 @@ export class AssignmentReader<Position extends ReadPosition> {
   read(positions: readonly Position[]): void {
     this.#positions = new Map(positions.map((position) => [position.assignment.partition, position]))
     this.#follower?.stop()
+    this.#outbox.wake()
     if (!this.#isRunning) this.#run().catch(this.#context.fail)
   }
 
@@ -111,12 +114,16 @@ export class AssignmentReader<Position extends ReadPosition> {
     const position = positions.get(chunk.partition)!
     const { partition, source, fence, nextOffset, attempt } = position.assignment
     await READER_SCHEDULER.enter(chunk.byteLength, this.#context.account.turn)
+    const isReady = () => this.#positions !== positions || this.#listener.recordsMax() > 0
     while (position.sentOffset < chunk.nextOffset) {
-      const allowance = await this.#outbox.allowance()
+      const allowance = await this.#outbox.allowance(isReady)
       if (allowance === undefined || !this.#outbox.isOpen || this.#positions !== positions) return
       this.#turnRecords = Math.max(this.#turnRecords, allowance.records)
       const fromOffset = position.sentOffset
-      const endOffset = Math.min(chunk.nextOffset, fromOffset + allowance.records)
+      const endOffset = Math.min(
+        chunk.nextOffset,
+        fromOffset + Math.min(allowance.records, this.#listener.recordsMax()),
+      )
       const next = recordsOf({ ...chunk, fromOffset, nextOffset: endOffset })
       const records = next
         .slice(0, recordsAllowed(allowance, next.map(creditBytesOf), true))
@@ -133,6 +140,6 @@ export class AssignmentReader<Position extends ReadPosition> {
     if (position === undefined || logStart === undefined || logStart <= position.sentOffset) throw error
     const fromOffset = position.sentOffset
     position.sentOffset = logStart
-    this.#onTrimmed(position, fromOffset)
+    this.#listener.onTrimmed(position, fromOffset)
   }
 }

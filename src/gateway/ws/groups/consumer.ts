@@ -1,4 +1,5 @@
 import type { Failure, GroupRef, LeasedRecord } from '../../../types/consumer-groups.ts'
+import type { LeaseTerms } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import type { ServerFrame } from '../session/session-frames.ts'
 import type { Timers } from '../../../time/clock.ts'
@@ -38,12 +39,15 @@ export interface FencedPartition {
 
 /** The content of an `ack` or `release` frame. */
 export interface Ack {
-  readonly failed?: readonly (RecordId & Failure & FencedPartition)[] | undefined
+  readonly failed?:
+    readonly (RecordId & Failure & FencedPartition & { readonly isReleased?: boolean })[] | undefined
   readonly positions?: readonly (FencedPartition & { readonly nextOffset: number })[] | undefined
   readonly release?: readonly FencedPartition[] | undefined
   readonly delivery?: string | undefined
   readonly done?: readonly RecordId[] | undefined
   readonly released?: readonly RecordId[] | undefined
+  /** How long the `released` records wait. */
+  readonly delayMs?: number | undefined
   readonly extend?: boolean | undefined
 }
 
@@ -66,6 +70,10 @@ export interface Consumer {
   join?(): Promise<void>
   /** Sends records until the outbox stops. */
   start(): void
+  /** The client is stopping. The outbox has already stopped. */
+  drain?(): void
+  /** Sends no records of these partitions, until the next call. */
+  pause?(partitions: readonly number[]): void
   /** Called at least every sixth of the lease. */
   tick?(): void
   /** Resolves when the ack is durable. */
@@ -86,7 +94,7 @@ export interface ConsumerContext {
   /** The time since the client last sent anything. */
   silentMs(): number
   leaseMs(): number
-  setLeaseMs(leaseMs: number): void
+  setTerms(terms: LeaseTerms): void
   /** Ends the subscription. */
   fail(error: unknown): void
 }

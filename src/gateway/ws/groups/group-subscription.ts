@@ -2,10 +2,11 @@ import { SMALL_COST } from '../../../limits/meter.ts'
 import type { Claim } from '../../../limits/pool.ts'
 import type { Timers } from '../../../time/clock.ts'
 import type { GroupRef } from '../../../types/consumer-groups.ts'
-import type { GroupMode } from '../../../types/group-settings.ts'
+import type { GroupMode, LeaseTerms } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
-import { findOrCreateGroup, type FirstUseContext } from '../../follow/group-lookup.ts'
+import { findKnownGroup, findOrCreateGroup, type FirstUseContext } from '../../follow/group-lookup.ts'
+import { workerName } from '../../records/group-fields.ts'
 import { findTopic } from '../../records/topic-lookup.ts'
 import type { CreditGrant } from '../credit.ts'
 import type { SubscriptionState } from '../session/session-frames.ts'
@@ -24,28 +25,34 @@ export interface GroupRequest {
   readonly name: string
   readonly mode?: GroupMode | undefined
   readonly member?: string | undefined
+  /** From an earlier subscription of the same process. */
+  readonly id?: string | undefined
 }
 
 export interface GroupTarget {
-  readonly group: GroupRef
+  readonly group: GroupRef & { readonly id: number }
   readonly mode: GroupMode
   readonly member: string | undefined
-  readonly leaseMs: number
+  readonly isResumed: boolean
+  readonly terms: LeaseTerms
 }
 
-/** Creates the group on first use. Errors: those of `findTopic` and `findOrCreateGroup`. */
+/** Creates the group on first use. Errors: those of `findTopic`, `findKnownGroup` and `findOrCreateGroup`. */
 export async function findGroupTarget(
   context: FirstUseContext,
   { topicName, from }: { readonly topicName: string; readonly from: string | undefined },
-  { name, mode, member }: GroupRequest,
+  { name, mode, member, id }: GroupRequest,
 ): Promise<GroupTarget> {
   const topic = await findTopic(context, topicName)
-  const found = await findOrCreateGroup(context, { topic, name }, { mode, from })
+  const found = await (id === undefined
+    ? findOrCreateGroup(context, { topic, name }, { mode, from })
+    : findKnownGroup(context, { topic, name }, id))
   return {
     group: { topic, name, id: found.id, holder: context.meter.holder },
     mode: found.mode,
     member,
-    leaseMs: found.config.leaseMs,
+    isResumed: id !== undefined,
+    terms: found.config,
   }
 }
 
@@ -59,6 +66,7 @@ export interface GroupSubscriptionOptions extends Omit<OutboxOptions, 'isBlocked
 /** One subscription to a consumer group, in either mode and on either kind of socket. See docs/sessions.md. */
 export class GroupSubscription implements LeaseHolder {
   leaseMs = Infinity
+  #timeoutMs: number | undefined
   readonly #options: GroupSubscriptionOptions
   readonly #outbox: Outbox
   readonly #pendingAcks = new Set<Promise<Acked>>()
@@ -93,14 +101,14 @@ export class GroupSubscription implements LeaseHolder {
     const context = this.#contextOf(target.group)
     const consumer: Consumer =
       target.mode === 'queue'
-        ? new QueueConsumer(context, this.#outbox)
-        : new OrderedConsumer(context, this.#outbox, target.member)
+        ? new QueueConsumer(context, this.#outbox, workerName(target.member, target.group.holder))
+        : new OrderedConsumer(context, this.#outbox, target)
     this.#consumer = consumer
     await (this.#joining = consumer.join?.())
     if (this.#ending !== undefined) return
     this.#mode = target.mode
     onJoined?.(consumer.member)
-    context.setLeaseMs(target.leaseMs)
+    context.setTerms(target.terms)
     consumer.start()
   }
 
@@ -127,7 +135,24 @@ export class GroupSubscription implements LeaseHolder {
 
   state(): Omit<SubscriptionState, 'sid'> | undefined {
     if (this.#consumer === undefined || this.#mode === undefined) return undefined
-    return { ...this.#consumer.progress(), creditLeft: this.#outbox.credit, leaseMs: this.leaseMs }
+    const { leaseMs } = this
+    return {
+      ...this.#consumer.progress(),
+      creditLeft: this.#outbox.credit,
+      leaseMs,
+      timeoutMs: this.#timeoutMs,
+    }
+  }
+
+  /** The client is stopping, so other workers should get the records that it has not begun. */
+  drain(): void {
+    if (this.#outbox.signal.aborted) return
+    this.stop()
+    this.#consumer?.drain?.()
+  }
+
+  pause(partitions: readonly number[]): void {
+    this.#consumer?.pause?.(partitions)
   }
 
   /** Sends no more records. Acks and pongs still count. */
@@ -173,9 +198,11 @@ export class GroupSubscription implements LeaseHolder {
       payWrite: () => connection.pace.pay(SMALL_COST),
       silentMs: () => pings.silentMs,
       leaseMs: () => this.leaseMs,
-      setLeaseMs: (leaseMs) => {
-        if (this.#ending !== undefined || leaseMs === this.leaseMs) return
+      setTerms: ({ leaseMs, timeoutMs }) => {
+        const isSame = leaseMs === this.leaseMs && timeoutMs === (this.#timeoutMs ?? null)
+        if (this.#ending !== undefined || isSame) return
         this.leaseMs = leaseMs
+        this.#timeoutMs = timeoutMs ?? undefined
         pings.watch(this)
       },
       report: (event) => {

@@ -7,6 +7,7 @@ import {
   type MemberCommit,
   type MemberListener,
 } from '../../../types/consumer-groups.ts'
+import type { LeaseTerms } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
 import { AssignmentReader, type ReadPosition } from './assignment-reader.ts'
@@ -14,6 +15,8 @@ import type { Ack, Acked, Consumer, ConsumerContext, Ending, FencedPartition } f
 import type { Outbox } from './outbox.ts'
 
 const GENERATED_PREFIX = '_'
+/** The record that a client was working on is near its last ack, however many it has buffered. */
+const SUSPECTS_MAX = 50
 
 interface OwnedPartition extends ReadPosition {
   /** `released` is final, even while the release is still on its way to the coordinator. */
@@ -30,18 +33,30 @@ export class OrderedConsumer implements Consumer, MemberListener {
   readonly #context: ConsumerContext
   readonly #reader: AssignmentReader<OwnedPartition>
   readonly #owned = new Map<number, OwnedPartition>()
+  /** The partitions whose next records may be killing the members. */
+  readonly #suspects = new Set<OwnedPartition>()
+  readonly #isResumed: boolean
   #membership: GroupMember | undefined
   #isPaused = false
+  #pausedByClient: ReadonlySet<number> = new Set()
+  #isDraining = false
+  #isSilent = false
   /** A client that never learned its generated id cannot rejoin under it. */
   #canRejoin: boolean
 
-  constructor(context: ConsumerContext, outbox: Outbox, member: string | undefined) {
+  constructor(
+    context: ConsumerContext,
+    outbox: Outbox,
+    { member, isResumed }: { readonly member: string | undefined; readonly isResumed: boolean },
+  ) {
     this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
     this.#canRejoin = member !== undefined
     this.#context = context
-    this.#reader = new AssignmentReader(context, outbox, (owned, fromOffset) =>
-      this.#skipped(owned, fromOffset),
-    )
+    this.#isResumed = isResumed
+    this.#reader = new AssignmentReader<OwnedPartition>(context, outbox, {
+      onTrimmed: (owned, fromOffset) => this.#skipped(owned, fromOffset),
+      recordsMax: () => this.#recordsMax(),
+    })
   }
 
   progress(): { highWatermark: number; lag: number } {
@@ -56,12 +71,28 @@ export class OrderedConsumer implements Consumer, MemberListener {
 
   async join(): Promise<void> {
     const { gateway, group } = this.#context
-    this.#membership = await gateway.ports.groups.join(group, this.member, this)
+    this.#membership = await gateway.ports.groups.join(group, this.member, this, this.#isResumed)
   }
 
   start(): void {
     this.#canRejoin = true
     this.#membership?.start()
+  }
+
+  drain(): void {
+    this.#isDraining = true
+    this.#membership?.drain()
+  }
+
+  pause(partitions: readonly number[]): void {
+    this.#pausedByClient = new Set(partitions)
+    this.#updateReader()
+  }
+
+  tick(): void {
+    const wasSilent = this.#isSilent
+    this.#isSilent = this.silentMs() >= this.#context.leaseMs() / 2
+    if (this.#isSilent && !wasSilent) this.#reportSilence()
   }
 
   async ack(ack: Ack): Promise<Acked> {
@@ -84,20 +115,22 @@ export class OrderedConsumer implements Consumer, MemberListener {
     )
     const failed = (ack.failed ?? []).flatMap((each) => fenced(each, each.offset))
     const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
-    if (accepted.length + release.length === 0) return { lost }
+    const extend = ack.extend === true ? this.#claimsIn('revoking') : []
+    if (accepted.length + release.length + extend.length === 0) return { lost }
 
     const isProgress = positions.some((position) => {
       const owned = this.#find(position)!
       return position.nextOffset > owned.ackedOffset && position.nextOffset <= owned.sentOffset
     })
-    if (!isProgress || failed.length + release.length > 0) this.#context.payWrite()
+    if (!isProgress || failed.length + release.length + extend.length > 0) this.#context.payWrite()
     this.#setState(release, 'released')
-    const stale = await this.#commit({ positions, failed, release })
+    const stale = await this.#commit({ positions, failed, release, ...(extend.length > 0 && { extend }) })
     return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
   }
 
   async end(how: Ending): Promise<void> {
-    const hasLeft = how !== 'detach' && this.member.startsWith(GENERATED_PREFIX)
+    const hasLeft = how !== 'detach' && (this.#isDraining || this.member.startsWith(GENERATED_PREFIX))
+    if (how === 'detach' && !this.#context.gateway.closing.aborted) this.#reportSilence()
     this.#owned.clear()
     await this.#membership?.end(hasLeft || !this.#canRejoin ? 'leave' : 'detach')
   }
@@ -108,26 +141,26 @@ export class OrderedConsumer implements Consumer, MemberListener {
 
   leasedCount(): number {
     let count = 0
-    for (const { sentOffset, ackedOffset, gap } of this.#owned.values()) {
-      const skipped = gap === undefined ? 0 : gap.logStart - gap.fromOffset
-      count += Math.max(0, sentOffset - ackedOffset - skipped)
-    }
+    for (const owned of this.#owned.values()) count += unackedCount(owned)
     return count
   }
 
   assigned(assignments: readonly Assignment[]): void {
     for (const assignment of assignments) {
       if (this.#find(assignment) !== undefined) continue
-      const { partition, nextOffset } = assignment
-      this.#owned.set(partition, {
+      const { partition, nextOffset, isolateBelow = 0 } = assignment
+      const owned: OwnedPartition = {
         assignment,
         state: 'reading',
         sentOffset: nextOffset,
         ackedOffset: nextOffset,
         gap: undefined,
-      })
+      }
+      this.#owned.set(partition, owned)
+      if (nextOffset < isolateBelow) this.#suspects.add(owned)
     }
-    this.#context.report({ type: 'assigned', partitions: [...assignments] })
+    const partitions = assignments.map(({ isolateBelow: _, ...shown }) => shown)
+    this.#context.report({ type: 'assigned', partitions })
     this.#setState(assignments, 'reading')
   }
 
@@ -147,10 +180,10 @@ export class OrderedConsumer implements Consumer, MemberListener {
     this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
   }
 
-  configured({ paused, leaseMs }: { readonly paused: boolean; readonly leaseMs: number }): void {
+  configured({ paused, ...terms }: LeaseTerms & { readonly paused: boolean }): void {
     this.#isPaused = paused
     this.#updateReader()
-    this.#context.setLeaseMs(leaseMs)
+    this.#context.setTerms(terms)
   }
 
   ended(error: Error): void {
@@ -173,9 +206,38 @@ export class OrderedConsumer implements Consumer, MemberListener {
   }
 
   #updateReader(): void {
-    this.#reader.read(
-      this.#isPaused ? [] : [...this.#owned.values()].filter(({ state }) => state === 'reading'),
-    )
+    const isRead = ({ state, assignment }: OwnedPartition) =>
+      !this.#isPaused && state === 'reading' && !this.#pausedByClient.has(assignment.partition)
+    this.#reader.read([...this.#owned.values()].filter(isRead))
+  }
+
+  #claimsIn(state: OwnedPartition['state']): Claim[] {
+    return [...this.#owned.values()]
+      .filter((owned) => owned.state === state)
+      .map(({ assignment }) => claimOf(assignment))
+  }
+
+  /** While the member has a suspect, it gets one record at a time. If it then falls silent, the cause is known. */
+  #recordsMax(): number {
+    for (const owned of this.#suspects)
+      if (owned.state === 'released' || owned.ackedOffset >= owned.assignment.isolateBelow!)
+        this.#suspects.delete(owned)
+    return this.#suspects.size === 0 ? Infinity : Number(this.leasedCount() === 0)
+  }
+
+  /** With automatic acks, the unacknowledged records are those that the client has not even received. */
+  #reportSilence(): void {
+    if (this.#context.isAutoAck) return
+    const isAlone = this.leasedCount() === 1
+    const silent = [...this.#owned.values()]
+      .filter((owned) => unackedCount(owned) > 0)
+      .map(({ assignment, sentOffset, ackedOffset }) => ({
+        ...claimOf(assignment),
+        endOffset: Math.min(sentOffset, ackedOffset + SUSPECTS_MAX),
+        isAlone,
+      }))
+    // Without this report, the attempt is only not counted.
+    void this.#membership?.commit({ silent }).catch(() => undefined)
   }
 
   #skipped(owned: OwnedPartition, fromOffset: number): void {
@@ -222,4 +284,9 @@ export class OrderedConsumer implements Consumer, MemberListener {
     }
     if (release.length > 0) this.ack({ release }).catch(fail)
   }
+}
+
+function unackedCount({ sentOffset, ackedOffset, gap }: OwnedPartition): number {
+  const skipped = gap === undefined ? 0 : gap.logStart - gap.fromOffset
+  return Math.max(0, sentOffset - ackedOffset - skipped)
 }

@@ -13,14 +13,15 @@ import { Settlements } from './settlements.ts'
 /** An idle worker costs only this pending fetch. */
 const WAIT_MS = 20_000
 const FETCH_BYTES_MAX = 256 * 1024
-/** Bounds the memory for a client that grants credit and never acknowledges. */
-const HELD_RECORDS_MAX = 10_000
+/** Bounds the memory for a client that grants credit and never acknowledges. It leaves half of the default `openMax` to others. */
+const HELD_RECORDS_MAX = 5_000
 
 /** Fetches records from a queue as far as the credit allows, and settles their deliveries. */
 export class QueueConsumer implements Consumer {
   readonly member = undefined
   readonly #context: ConsumerContext
   readonly #outbox: Outbox
+  readonly #worker: string | undefined
   readonly #held = new HeldDeliveries()
   readonly #settlements: Settlements
   /** The latest delivery of a record that is suspected of crashing its workers. */
@@ -28,10 +29,14 @@ export class QueueConsumer implements Consumer {
   #extendingAll: Promise<Acked> | undefined
   #meanRecordBytes = 0
   #running: Promise<void> | undefined
+  /** Cancels the waiting fetch. It is replaced only after it was used. */
+  #fetching = new AbortController()
 
-  constructor(context: ConsumerContext, outbox: Outbox) {
+  constructor(context: ConsumerContext, outbox: Outbox, worker: string | undefined) {
     this.#context = context
     this.#outbox = outbox
+    this.#worker = worker
+    outbox.signal.addEventListener('abort', () => this.#fetching.abort())
     const { gateway, group } = context
     this.#settlements = new Settlements((settlement) =>
       retryCall(context, () => gateway.ports.groups.settle(group, settlement)),
@@ -45,7 +50,7 @@ export class QueueConsumer implements Consumer {
 
   start(): void {
     this.#running = this.#run().catch((error: unknown) => {
-      // A fetch that was cancelled must not end the subscription, which still takes acks.
+      // After a stop, the subscription must still take acks.
       if (this.#outbox.isOpen) this.#context.fail(error)
     })
   }
@@ -56,15 +61,17 @@ export class QueueConsumer implements Consumer {
     // A late ack still counts if no other worker has the record, so remember a delivery for one more lease.
     this.#held.removeExpired(nowMs - leaseMs())
     this.#outbox.wake()
-    if (!isAutoAck || !this.#isClientAlive()) return
+    // Otherwise the client's own records would come back to it when they expire, and its late acks would not count.
+    if (!this.#isClientAlive()) return this.#fetching.abort()
+    if (!isAutoAck) return
     // A client with automatic acks cannot extend the records that it has not read yet.
     if (this.#held.all().some(({ expiresAtMs }) => expiresAtMs - nowMs < leaseMs() / 2))
       this.#extendAll().catch(fail)
   }
 
   async ack(ack: Ack): Promise<Acked> {
-    const { delivery, done, failed, released, extend } = ack
-    if (delivery !== undefined) return this.#settle({ delivery, done, failed, released, extend })
+    const { delivery, done, failed, released, delayMs, extend } = ack
+    if (delivery !== undefined) return this.#settle({ delivery, done, failed, released, delayMs, extend })
     const byDelivery = <Id extends RecordId>(records: readonly Id[] = []) =>
       groupBy(records, (record) => this.#held.deliveryOf(record))
     const [acks, nacks, releases] = [byDelivery(done), byDelivery(failed), byDelivery(released)]
@@ -76,6 +83,7 @@ export class QueueConsumer implements Consumer {
             done: acks.get(held),
             failed: nacks.get(held),
             released: releases.get(held),
+            delayMs,
           }),
     )
     return combined(extend === true ? [...results, this.#extendAll()] : results)
@@ -95,8 +103,13 @@ export class QueueConsumer implements Consumer {
   async #run(): Promise<void> {
     for (;;) {
       const allowance = await this.#outbox.allowance(() => this.#mayFetch())
-      if (allowance === undefined) return
-      await this.#deliver(await this.#fetch(allowance))
+      if (allowance === undefined || !this.#outbox.isOpen) return
+      if (this.#fetching.signal.aborted) this.#fetching = new AbortController()
+      const { signal } = this.#fetching
+      const fetched = await this.#fetch(allowance, signal).catch((error: unknown) => {
+        if (!signal.aborted) throw error
+      })
+      if (fetched !== undefined) await this.#deliver(fetched)
     }
   }
 
@@ -108,17 +121,17 @@ export class QueueConsumer implements Consumer {
   }
 
   #isClientAlive(): boolean {
-    return this.#context.silentMs() < this.#context.leaseMs() / 2
+    return this.#context.silentMs() < this.#context.leaseMs() / 3
   }
 
-  #fetch({ records, bytes }: Credit): Promise<Fetched> {
+  #fetch({ records, bytes }: Credit, signal: AbortSignal): Promise<Fetched> {
     const { gateway, group, account } = this.#context
-    const { signal } = this.#outbox
     const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
     // Records that do not fit must be released again, which costs a log entry.
     const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const request = {
       mode: 'queue',
+      worker: this.#worker,
       limit: Math.min(
         records,
         fitting,
@@ -134,7 +147,7 @@ export class QueueConsumer implements Consumer {
     return retryCall(this.#context, fetch, signal)
   }
 
-  async #deliver({ delivery, records, leaseMs, isIsolated }: Fetched): Promise<void> {
+  async #deliver({ delivery, records, leaseMs, terms, isIsolated }: Fetched): Promise<void> {
     if (delivery === undefined) return
     const { timers, account } = this.#context
     const expiresAtMs = timers.nowMs() + leaseMs
@@ -147,6 +160,7 @@ export class QueueConsumer implements Consumer {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return
     }
+    if (terms !== undefined) this.#context.setTerms(terms)
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
     if (isIsolated) this.#isolated = delivery
     const leftMs = Math.max(0, Math.floor(expiresAtMs - timers.nowMs()))
@@ -161,7 +175,7 @@ export class QueueConsumer implements Consumer {
     const isHeld = this.#held.remove(delivery, named)
     const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
     if (!isProgress) this.#context.payWrite()
-    const { lost, leaseMs } = await (isHeld
+    const { lost, leaseMs } = await (isHeld && (settlement.released?.length ?? 0) === 0
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }

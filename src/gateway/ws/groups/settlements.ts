@@ -35,7 +35,7 @@ export class Settlements {
     return waiting.result
   }
 
-  /** For `rest`, and for unchecked records, which could make a combined settlement grow without bound. */
+  /** For `rest`, for releases with their own delay, and for unchecked records, of which there could be any number. */
   addAlone(settlement: Settlement): Promise<Settled> {
     const earlier = this.#latest.get(settlement.delivery)
     return Promise.resolve(earlier).then(() => this.#send(settlement))
@@ -57,7 +57,6 @@ function combine(first: Settlement, second: Settlement): Settlement {
     delivery: first.delivery,
     done: (first.done ?? []).concat(second.done ?? []),
     failed: (first.failed ?? []).concat(second.failed ?? []),
-    released: (first.released ?? []).concat(second.released ?? []),
     extend: first.extend === true || second.extend === true,
   }
 }

@@ -24,6 +24,8 @@ const FRAME_ACCESS = {
   unsubscribe: 'subscription',
   ack: 'subscription',
   release: 'subscription',
+  drain: 'subscription',
+  pause: 'subscription',
 } satisfies { readonly [Type in ClientFrame['type']]: FrameAccess<ClientFrameOf<Type>> }
 
 /** A new client frame does not compile without an entry. */
@@ -38,6 +40,9 @@ const FRAME_COST: Readonly<Record<ClientFrame['type'], FrameCost>> = {
   unsubscribe: 'small',
   ack: 'small',
   release: 'small',
+  drain: 'small',
+  // It restarts the reading of all partitions, like a seek.
+  pause: 'request',
 }
 
 export function costOf({ type }: ClientFrame): FrameCost {

@@ -1,6 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
+import { REVOKE_REASONS } from '../../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../../types/group-settings.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../types/topic.ts'
 import {
   attemptSchema,
   deliverySchema,
@@ -12,7 +14,9 @@ import {
   positionShape,
   recordIdSchema,
   recordIdsSchema,
+  releaseDelaySchema,
   sourceSchema,
+  topicIdSchema,
 } from '../../api/group-schemas.ts'
 import { bounded, count, partitionNumber } from '../../api/schemas.ts'
 import { id, sid } from './frame-ids.ts'
@@ -30,6 +34,7 @@ const claims = z.array(
   z.strictObject({ partition: partitionNumber, fence: fenceSchema }).openapi('PartitionClaim'),
 )
 const groupLeaseMs = count('Groups only: the lease. Reconnect if no frame arrives for half of it.').optional()
+const timeoutMs = count('Groups only: how long one attempt may take, if there is a limit.').optional()
 
 /** What groups add to the frames that all subscriptions use. */
 export const GROUP_FIELDS = {
@@ -39,6 +44,11 @@ export const GROUP_FIELDS = {
         name: groupNameSchema,
         mode: groupModeSchema.optional(),
         member: memberNameSchema.optional(),
+        id: z
+          .string()
+          .max(100)
+          .optional()
+          .describe('When reconnecting: the `groupId` of `subscribed`. The group is then never created.'),
         ack: z
           .enum(['manual', 'auto'])
           .optional()
@@ -64,6 +74,12 @@ export const GROUP_FIELDS = {
     mode: groupModeSchema.optional(),
     member: memberNameSchema.optional(),
     leaseMs: groupLeaseMs,
+    timeoutMs,
+    groupId: z
+      .string()
+      .optional()
+      .describe('Groups only: changes if the group is deleted and created again.'),
+    topicId: topicIdSchema.optional(),
   },
   records: {
     source: sourceSchema.optional(),
@@ -72,7 +88,7 @@ export const GROUP_FIELDS = {
     leaseMs: count('Queue mode: what is left of the delivery’s lease.').optional(),
   },
   record: { attempt: attemptSchema.optional() },
-  state: { leaseMs: groupLeaseMs },
+  state: { leaseMs: groupLeaseMs, timeoutMs },
 }
 
 const ack = z
@@ -90,8 +106,15 @@ const ack = z
       .optional()
       .describe('Queue mode: the delivery of the records. Default: those that this subscription holds.'),
     done: recordIdsSchema('Queue mode: records that were processed.').optional(),
-    released: recordIdsSchema('Queue mode: records whose work never began.').optional(),
-    extend: z.boolean().optional().describe('Queue mode: restarts the lease of the remaining records.'),
+    released: recordIdsSchema('Like `failed`, but no attempt is counted.').optional(),
+    delayMs: releaseDelaySchema,
+    fence: fenceSchema.optional().describe('Ordered mode: the fence of the `released` record.'),
+    extend: z
+      .boolean()
+      .optional()
+      .describe(
+        'Restarts the lease of the remaining records. Ordered mode: of the partitions in `revoking`.',
+      ),
   })
   .openapi('AckFrame', {
     description: 'Reports progress to a group. With an `id`, the response is `acked` or `error`.',
@@ -108,6 +131,20 @@ const release = z
     ),
   })
   .openapi('ReleaseFrame', { description: 'Gives partitions back to an ordered group. `revoked` follows.' })
+
+const drain = z.strictObject({ type: z.literal('drain'), sid }).openapi('DrainFrame', {
+  description: 'The worker is stopping. It gets no more records, and all its partitions get `revoking`.',
+})
+
+const pause = z
+  .strictObject({
+    type: z.literal('pause'),
+    sid,
+    partitions: bounded(z.array(partitionNumber).max(PARTITIONS_PER_TOPIC_MAX)),
+  })
+  .openapi('PauseFrame', {
+    description: 'Ordered mode: names all partitions of which the member wants no records for now.',
+  })
 
 const acked = z
   .strictObject({
@@ -152,11 +189,11 @@ const revoked = z
     type: z.literal('revoked'),
     sid,
     partitions: claims,
-    reason: z.enum(['released', 'lease', 'seek', 'failed', 'fenced']),
+    reason: z.enum(REVOKE_REASONS),
   })
   .openapi('RevokedFrame', {
     description: 'The member no longer owns these partitions. Stop working on their records.',
   })
 
-export const GROUP_CLIENT_FRAMES = { ack, release } as const
+export const GROUP_CLIENT_FRAMES = { ack, release, drain, pause } as const
 export const GROUP_SERVER_FRAMES = { acked, assigned, revoking, revoked } as const

@@ -1,12 +1,12 @@
 import type { GroupMode } from '../../../types/group-settings.ts'
 import { fieldError } from '../../records/batch-body.ts'
-import { parseRecordId } from '../../records/group-fields.ts'
+import { parseRecordId, RELEASE_DELAY_MS } from '../../records/group-fields.ts'
 import type { ClientFrameOf } from './session-frames.ts'
 import type { Ack } from '../groups/consumer.ts'
 
 const OTHER_MODES_FIELDS = {
-  ordered: ['delivery', 'done', 'released', 'extend'],
-  queue: ['positions', 'partitions'],
+  ordered: ['delivery', 'done'],
+  queue: ['positions', 'partitions', 'fence'],
 } as const
 
 const HINTS = {
@@ -27,14 +27,14 @@ export function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode
       HINTS[mode],
     )
   if (frame.type === 'release') return { release: frame.partitions }
-  return {
-    positions: frame.positions,
-    delivery: frame.delivery,
-    extend: frame.extend,
-    done: frame.done?.map(parseRecordId),
-    released: frame.released?.map(parseRecordId),
-    failed: frame.failed?.map(({ record, ...failure }) => ({ ...parseRecordId(record), ...failure })),
-  }
+  const { positions, delivery, extend, fence, delayMs = RELEASE_DELAY_MS } = frame
+  const released = frame.released?.map(parseRecordId)
+  const failed = frame.failed?.map(({ record, ...failure }) => ({ ...parseRecordId(record), ...failure }))
+  if (mode === 'queue')
+    return { delivery, extend, done: frame.done?.map(parseRecordId), failed, released, delayMs }
+  if (released === undefined) return { positions, extend, failed }
+  const postponed = released.map((record) => ({ ...record, fence, delayMs, isReleased: true }))
+  return { positions, extend, failed: [...(failed ?? []), ...postponed] }
 }
 
 /** Generated clients write an empty list or `false` for a field that is not set. */

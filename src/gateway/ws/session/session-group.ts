@@ -1,6 +1,7 @@
 import { SynodError } from '../../../errors.ts'
 import type { Claim } from '../../../limits/pool.ts'
 import type { Timers } from '../../../time/clock.ts'
+import { fullGroupId } from '../../follow/group-lookup.ts'
 import { fieldError } from '../../records/batch-body.ts'
 import { recordIdText } from '../../records/group-fields.ts'
 import type { RequestContext } from '../../server/context.ts'
@@ -15,6 +16,8 @@ import type { SessionParts } from './session-produces.ts'
 const RECORDS_PER_PING = 100
 /** The memory of a pending ack, besides its frame. */
 const ACK_OVERHEAD_BYTES = 1_024
+
+export type GroupFrame = ClientFrameOf<'ack' | 'release' | 'drain' | 'pause'>
 
 export interface SessionGroupOptions {
   readonly parts: SessionParts
@@ -71,20 +74,28 @@ export class SessionGroup extends GroupSubscription {
       )
     }
     const target = await findGroupTarget(context, { topicName, from }, group)
-    const { mode, leaseMs } = target
+    const { mode, group: ref, terms } = target
+    const { leaseMs } = terms
+    const about = {
+      timeoutMs: terms.timeoutMs ?? undefined,
+      groupId: fullGroupId(ref, ref.id),
+      topicId: ref.topic.id,
+    }
     await this.start(target, (member) =>
-      send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }),
+      send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs, ...about }),
     )
   }
 
   /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
-  async handleAck(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): Promise<void> {
+  async handle(frame: GroupFrame, frameBytes: number): Promise<void> {
     const { connection, send, onFailed } = this.#options
     const { sid } = frame
     if (this.mode === undefined)
       throw new SynodError('not-found', `The subscription '${sid}' is not active.`, {
-        hint: 'Send acks after `subscribed` and before `unsubscribe`.',
+        hint: 'Send this frame after `subscribed` and before `unsubscribe`.',
       })
+    if (frame.type === 'drain') return this.drain()
+    if (frame.type === 'pause') return this.pause(frame.partitions)
     const ack = readAck(frame, this.mode)
     let claim: Claim | undefined
     try {

@@ -253,7 +253,9 @@ export class Session implements ServedSocket {
         return void this.#subscriptions.unsubscribe(frame)
       case 'ack':
       case 'release':
-        return this.#subscriptions.ack(frame, data.length)
+      case 'drain':
+      case 'pause':
+        return this.#subscriptions.toGroup(frame, data.length)
       case 'ping':
         return this.#send({ type: 'pong', id: frame.id })
     }

@@ -9,7 +9,7 @@ import { Pings } from '../groups/pings.ts'
 import { needOf } from './frame-access.ts'
 import { SessionFeed } from './session-feed.ts'
 import type { ClientFrameOf, SubscriptionState } from './session-frames.ts'
-import { SessionGroup, type SessionGroupOptions } from './session-group.ts'
+import { SessionGroup, type GroupFrame, type SessionGroupOptions } from './session-group.ts'
 import { findStart, SessionSubscription } from './session-subscription.ts'
 
 /** Concurrent subscriptions per session. */
@@ -97,20 +97,17 @@ export class SubscriptionTable {
     if (!(subscription instanceof SessionFeed)) subscription?.grant(frame)
   }
 
-  /** An ack without an id has no response, so its error ends the subscription. The client must not miss it. */
-  ack(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): void {
+  /** A frame without an id has no response, so its error ends the subscription. The client must not miss it. */
+  toGroup(frame: GroupFrame, frameBytes: number): void {
     const { sid } = frame
     const id = frame.type === 'ack' ? frame.id : undefined
     const subscription = this.#subscriptions.get(sid)
     if (subscription === undefined) return id === undefined ? undefined : this.#rejectUnknownSid(id, sid)
     const reject = (error: unknown): void =>
       id === undefined ? this.#fail(sid, subscription, error) : this.#options.sendError(error, { id })
-    if (subscription instanceof SessionGroup)
-      return void subscription.handleAck(frame, frameBytes).catch(reject)
+    if (subscription instanceof SessionGroup) return void subscription.handle(frame, frameBytes).catch(reject)
     const hint = 'Subscribe with `group`, or resume from the cursor instead.'
-    reject(
-      new SynodError('invalid-field', `The subscription '${sid}' has no group that stores acks.`, { hint }),
-    )
+    reject(new SynodError('invalid-field', `The subscription '${sid}' belongs to no group.`, { hint }))
   }
 
   async seek(frame: ClientFrameOf<'seek'>): Promise<void> {

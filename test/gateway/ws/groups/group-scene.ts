@@ -22,6 +22,7 @@ export interface SceneSetup {
 interface JoinOptions {
   readonly url?: string
   readonly member?: string | undefined
+  readonly id?: string | undefined
   readonly ack?: 'auto'
   readonly credit?: number
   readonly bytes?: number
@@ -34,6 +35,7 @@ interface Status {
   readonly lag: number
   readonly lost: number
   readonly open: number
+  readonly fetches: number
   readonly members: readonly { readonly partitions: readonly number[]; readonly leased: number }[]
   readonly partitions: readonly { readonly nextOffset: number; readonly leased: number }[]
 }
@@ -97,6 +99,7 @@ export class GroupScene {
     const {
       url = this.url,
       member,
+      id,
       ack,
       credit = PLENTY.records,
       bytes = PLENTY.bytes,
@@ -108,7 +111,7 @@ export class GroupScene {
     )
     this.#clients.push(client)
     await once(client.socket, 'open')
-    const group = { name: 'g', mode: this.#mode, member, ack }
+    const group = { name: 'g', mode: this.#mode, member, id, ack }
     client.send({
       type: 'subscribe',
       id: 'join',
@@ -119,6 +122,13 @@ export class GroupScene {
     })
     await client.next('subscribed').catch(() => assert.fail(JSON.stringify([client.frames, client.faults])))
     return client
+  }
+
+  /** Breaks the socket, and waits until the broker has stored what the client held. */
+  async crash({ socket }: GroupClient): Promise<void> {
+    socket.close(4_000)
+    await once(socket, 'close')
+    await this.call('PATCH', '/groups/g', { paused: false })
   }
 
   simpleUrl(query: string, url = this.url): string {

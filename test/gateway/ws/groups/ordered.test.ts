@@ -192,6 +192,85 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([0, 2_500])
   })
 
+  test('a record that kills its member is counted, delivered alone and parked, and no other record is', async (t) => {
+    const scene = await open(t, { partitions: 2, records: 3, config: { attemptsMax: 2, retryMs: 0 } })
+    const done = new Set<string>()
+    for (let run = 0; done.size < 5; run++) {
+      assert.ok(run < 6)
+      const client = await scene.join({ member: 'w' })
+      // The first run gets everything, and dies before any ack is sent.
+      if (run === 0) await client.received(6)
+      for (let count = 1; run > 0 && done.size < 5; count++) {
+        await client.next('records', () => client.records.length >= count)
+        const { id, partition, offset } = client.records[count - 1]!
+        if (id === '0@1') break
+        await client.ack({ positions: [{ partition, nextOffset: offset + 1 }] })
+        done.add(id)
+      }
+      await scene.crash(client)
+    }
+    await scene.untilPositions([3, 3])
+    assert.deepEqual(
+      pluck((await scene.call('GET', '/groups/g/parked'))['items'] as { offset: number }[], 'offset'),
+      [1],
+    )
+  })
+
+  test('a member that reconnects loses no attempt, and never creates its group again', async (t) => {
+    const scene = await open(t, { records: 1 })
+    const first = await scene.join({ member: 'w' })
+    const { groupId: id } = await first.next('subscribed')
+    await first.received(1)
+    await scene.crash(first)
+    const second = await scene.join({ member: 'w', id })
+    assert.deepEqual(pluck(await second.received(1), 'attempt'), [1])
+    await scene.call('DELETE', '/groups/g')
+    const credit = { records: 1, bytes: 1 }
+    const again = { type: 'subscribe', sid: 'b', topic: scene.topic, group: { name: 'g', id }, credit }
+    assert.equal(await second.rejected(again), 'group-not-found')
+    await scene.call('PUT', '/groups/g', {})
+    assert.equal(await second.rejected(again), 'group-not-found')
+  })
+
+  test('a draining member hands over its idle partition, and keeps the busy one for as long as it extends', async (t) => {
+    const scene = await open(t, { partitions: 2, config: { leaseMs: 5_000 } })
+    const leaving = await scene.join({ member: 'w' })
+    await leaving.next('assigned')
+    leaving.send({ type: 'drain', sid: 'a' })
+    await leaving.next('revoking', ({ partitions }) => partitions.length === 2)
+    await scene.join()
+    leaving.send({ type: 'release', sid: 'a', partitions: [{ partition: 1 }] })
+    // Heartbeats come every sixth of the lease, so this outlasts it.
+    for (let count = 1; count <= 9; count++) {
+      await leaving.next('heartbeat', () => leaving.of('heartbeat').length >= count)
+      await leaving.ack({ extend: true })
+    }
+    assert.deepEqual(pluck(leaving.of('revoked'), 'reason'), ['released'])
+    await scene.untilLoads([1, 1])
+    await leaving.unsubscribe()
+    await scene.untilLoads([2])
+  })
+
+  test('a paused partition leaves the credit to the others, and then continues', async (t) => {
+    const scene = await open(t, { partitions: 2, records: 200 })
+    const client = await scene.join({ credit: 0 })
+    client.send({ type: 'pause', sid: 'a', partitions: [0] })
+    client.grant(400)
+    assert.ok((await client.received(200)).every(({ partition }) => partition === 1))
+    client.send({ type: 'pause', sid: 'a', partitions: [] })
+    await client.received(400)
+  })
+
+  test('a released record returns without an attempt, and one that fails for good is parked', async (t) => {
+    const scene = await open(t, { records: 2 })
+    const client = await scene.join()
+    await client.ack({ released: ['0@0'], delayMs: 10, fence: (await client.received(2))[0]!.fence })
+    const { id, attempt, fence } = (await client.received(4))[2]!
+    assert.deepEqual([id, attempt], ['0@0', 1])
+    await client.ack({ failed: [{ record: id, fence, park: true }] })
+    assert.equal((await client.received(5))[4]!.id, '0@1')
+  })
+
   test('an invalid request fails alone, but an invalid ack without an id ends the subscription', async (t) => {
     const scene = await open(t)
     const client = await scene.join()
@@ -213,7 +292,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     ] as const)
       assert.equal(await client.rejected(frame), code)
     assert.deepEqual((await client.ack({ positions: [{ partition: 7, nextOffset: 9 }] })).lost, ['7@8'])
-    client.send({ type: 'ack', sid: 'a', extend: true })
+    client.send({ type: 'ack', sid: 'a', done: ['0@0'] })
     await client.next('error', ({ sid }) => sid === 'a')
     await client.settled()
   })

@@ -114,10 +114,57 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await scene.until(({ lag }) => lag, 0)
   })
 
-  test('a worker that never acknowledges holds at most 10,000 records', async (t) => {
-    const scene = await open(t, { partitions: 2, records: 5_001, config: { openMax: 20_000 } })
-    await (await scene.join()).received(10_000)
+  test('a worker that never acknowledges holds at most 5,000 records', async (t) => {
+    const scene = await open(t, { partitions: 2, records: 2_501 })
+    await (await scene.join()).received(5_000)
     await (await scene.join()).received(2)
+  })
+
+  test('a burst is spread over the idle workers', async (t) => {
+    const scene = await open(t)
+    const clients = [await scene.join(), await scene.join(), await scene.join()]
+    await scene.until(({ fetches }) => fetches, 3)
+    await scene.produce(30)
+    for (const client of clients) await client.received(10)
+  })
+
+  test('the backlog of one key keeps no other key waiting, and stays in order', async (t) => {
+    const scene = await open(t, { config: { order: 'key', openMax: 400 } })
+    const records = upTo(900).map((offset) => ({
+      key: offset % 450 === 449 ? `small ${offset}` : 'big',
+      text: '',
+    }))
+    await scene.call('POST', '/batches', { records })
+    const client = await scene.join()
+    assert.deepEqual(pluck(await client.received(3), 'offset'), [0, 449, 899])
+    for (const offset of upTo(20)) {
+      await client.ack({ done: [`0@${offset}`] })
+      assert.equal((await client.received(4 + offset)).at(-1)!.offset, offset + 1)
+    }
+    await scene.until(({ lag }) => lag, 880)
+  })
+
+  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records', async (t) => {
+    const scene = await open(t, { records: 9, config: { concurrencyMax: 3 } })
+    const first = await scene.join({ credit: 2 })
+    await first.received(2)
+    const second = await scene.join()
+    await second.received(1)
+    assert.equal((await scene.call('POST', '/groups/g/fetch?wait=0s'))['why'], 'limited')
+    await scene.call('PATCH', '/groups/g', { config: { timeoutMs: 60_000 } })
+    await first.ack({ done: ['0@0', '0@1'] })
+    await second.received(3)
+    assert.equal(second.of('heartbeat').at(-1)!.subs[0]!.timeoutMs, 60_000)
+  })
+
+  test('a worker that stood still keeps its record, although it has credit left', async (t) => {
+    const scene = await open(t, { records: 1, config: { leaseMs: 5_000 } })
+    const client = await scene.join({ autoPong: false })
+    const { delivery } = (await client.received(1))[0]!
+    await scene.until(({ partitions }) => partitions[0]!.leased, 0)
+    assert.deepEqual((await client.ack({ delivery, extend: true })).lost, [])
+    assert.deepEqual((await client.ack({ delivery, done: ['0@0'] })).lost, [])
+    assert.equal(client.records.length, 1)
   })
 
   test('a worker that does not read leaves the records to others', async (t) => {

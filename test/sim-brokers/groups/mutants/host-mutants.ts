@@ -90,7 +90,9 @@ const MUTANTS: readonly GroupsMutant[] = [
     swarm: { styles: ['members'], clientsPerGroup: 20, mishapRate: 0.3, diskMeanMs: 300, diskMaxMs: 1_000 },
     install: wrapping(MemberLeases, 'stateOf', (stateOf) => (id) => {
       const state = stateOf(id)
-      return state === 'expiring' ? { paused: false, leaseMs: LEASE_MS, partitions: [] } : state
+      return state === 'expiring'
+        ? { paused: false, leaseMs: LEASE_MS, timeoutMs: null, partitions: [] }
+        : state
     }),
   },
   {

@@ -1,0 +1,71 @@
+import { endOf } from '../consumed/record-reader.ts'
+import type { Backlog, Group } from '../machine/state.ts'
+import { hasCode, ignoreExpected } from './errors.ts'
+import type { Leadership } from './leadership.ts'
+import { keyHash } from './lease-logs.ts'
+
+/** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
+const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
+const CONCURRENT_MAX = 8
+const RETRY_MS = 1_000
+
+/** Finds the next records of keys with a backlog in the log, before their open ones run out. */
+export function refillBacklogs(leadership: Leadership): void {
+  const { machine } = leadership
+  const refilling = new Set<Group>()
+  const run = async (group: Group): Promise<void> => {
+    let hasFailed = false
+    for (let due = dueBacklogs(leadership, group); due.length > 0; due = dueBacklogs(leadership, group)) {
+      // One unreadable partition must not hold up the others.
+      while (due.length > 0) {
+        const refills = due.splice(0, CONCURRENT_MAX).map((backlog) => refill(leadership, backlog))
+        if ((await Promise.all(refills)).includes(false)) hasFailed = true
+      }
+      if (hasFailed) return leadership.alarm(() => void run(group)).setIn(RETRY_MS)
+    }
+    refilling.delete(group)
+  }
+  const check = (group: Group): void => {
+    if (group.backlogCount === 0 || refilling.has(group)) return
+    refilling.add(group)
+    leadership.clock.soon(() => void run(group))
+  }
+  leadership.events.on('changed', check)
+  for (const group of machine.groups()) check(group)
+}
+
+function dueBacklogs({ machine }: Leadership, { partitions }: Group): Backlog[] {
+  const all = partitions.flatMap(({ backlogs }) => [...(backlogs?.values() ?? [])])
+  return all.filter((backlog) => machine.wantedCount(backlog) > 0)
+}
+
+/** Returns false if the log could not be read, or the command failed. */
+async function refill(leadership: Leadership, backlog: Backlog): Promise<boolean> {
+  const { group, partition, key, from } = backlog
+  const command = await findOffsets(leadership, backlog).then(
+    (found) => found && ({ kind: 'refill', group: group.id, partition, key, from, ...found } as const),
+    (error: unknown) => {
+      if (!hasCode(error, 'offset-trimmed')) return ignoreExpected(error)
+      const logs = [{ partition, start: error.facts['logStart'] as number }]
+      return { kind: 'trim', group: group.id, logs } as const
+    },
+  )
+  return command !== undefined && (await leadership.submit(command).catch(ignoreExpected)) !== undefined
+}
+
+async function findOffsets({ host, machine }: Leadership, backlog: Backlog) {
+  const { group, partition, key, from } = backlog
+  const topic = host.topics.byId(group.topicId)
+  if (topic?.partitions[partition] === undefined) return undefined
+  const wanted = Math.min(backlog.count, machine.wantedCount(backlog))
+  const end = Math.min(group.partitions[partition]!.next, from + READ_MAX.records)
+  const offsets: number[] = []
+  let to = from
+  for (let bytes = 0; to < end && offsets.length < wanted && bytes < READ_MAX.bytes;) {
+    const batch = await host.reader.batchAt(topic, partition, to)
+    for (const stop = Math.min(end, endOf(batch)); to < stop && offsets.length < wanted; to++)
+      if (keyHash(batch.records[to - batch.baseOffset]!) === key) offsets.push(to)
+    bytes += batch.byteLength
+  }
+  return { to, offsets }
+}
