@@ -12,19 +12,20 @@ import { isLanguage, LANGUAGES, prepare, type Language } from './runner/language
 import { runScript, type ScriptRun } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
-const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--access] [--snippets]
+const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups] [--only PATTERN] [--access] [--snippets]
 Runs the conformance script of each client, or of those that are named, against three brokers of its own;
 then the programs in their READMEs and in docs/recipes.md, and the snippets of the API reference.
 --repeat N: so often, each time with new brokers.
 --all-required: a language whose toolchain is not here fails, instead of being named.
 --groups: only the cases of consumer groups.
+--only PATTERN: only the cases of consumer groups whose names match.
 --access: only the cases of keys, tokens, TLS and limits.
 --snippets: only the snippets.`
 
 /** Longer than any case waits for anything, on a busy machine too. */
 const SILENCE_MS = 180_000
 
-type Parts = Readonly<Record<'script' | 'groups' | 'access', boolean>>
+type Parts = Readonly<Record<'script' | 'groups' | 'access', boolean> & { only: RegExp }>
 
 interface Row {
   readonly language: Language
@@ -40,6 +41,7 @@ async function main(): Promise<number> {
       repeat: { type: 'string', default: '1' },
       'all-required': { type: 'boolean', default: false },
       groups: { type: 'boolean', default: false },
+      only: { type: 'string' },
       access: { type: 'boolean', default: false },
       snippets: { type: 'boolean', default: false },
     },
@@ -50,8 +52,9 @@ async function main(): Promise<number> {
     console.error(USAGE)
     return 2
   }
-  const isAll = !values.groups && !values.access && !values.snippets
-  const parts = { script: isAll, groups: isAll || values.groups, access: isAll || values.access }
+  const hasGroups = values.groups || values.only !== undefined
+  const isAll = !hasGroups && !values.access && !values.snippets
+  const parts = { script: isAll, groups: isAll || hasGroups, access: isAll || values.access, only: new RegExp(values.only ?? '') }
   const rows: Row[] = []
   for (const language of languages.length === 0 ? LANGUAGES : languages)
     rows.push(await rowOf(language, repeats, values['all-required'], parts))
@@ -119,7 +122,7 @@ async function runOnOpenCluster(
   try {
     const command = ['sh', program, cluster.urls.join(','), stub.url] as const
     const run = parts.script ? await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS, onCase }) : { cases: [], faults: [] }
-    return { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase))] }
+    return { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase, parts.only))] }
   } finally {
     stub.stop()
     await cluster.stop()
@@ -128,11 +131,11 @@ async function runOnOpenCluster(
 
 function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult): void {
   const outcome = isPassed ? `passed (${Math.round(tookMs)} ms)` : `FAILED: ${detail}`
-  console.log(`${language.padEnd(12)}${name.padEnd(16)}${outcome}`)
+  console.log(`${language.padEnd(12)}${name.padEnd(20)}${outcome}`)
 }
 
 // Each broker and worker has an exit handler.
-process.setMaxListeners(30)
+process.setMaxListeners(50)
 // Run the exit handlers on a signal too, so that no broker or script outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

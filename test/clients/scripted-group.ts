@@ -52,7 +52,12 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
       group.socket().onmessage?.({ data: encodeFrame(frame as never).buffer })
       await turn()
     },
-    assign: (fence: number, source = 's') => group.receive({ type: 'assigned', partitions: [{ partition: 0, fence, source, nextOffset: 0 }] }),
+    assign: (fence: number, fields: object = {}) =>
+      group.receive({ type: 'assigned', partitions: [{ partition: 0, fence, source: 's', nextOffset: 0, attempt: 1, ...fields }] }),
+    /** Replies to all acks with an id that the newest socket has sent. */
+    async confirm() {
+      for (const id of group.sent('ack', 'id')) await group.receive({ type: 'acked', id, lost: [] })
+    },
     records: (offsets: readonly number[], fields: object) =>
       group.receive({ type: 'records', source: 's', records: offsets.map((offset) => ({ partition: 0, offset })), ...fields }),
     /** Lets the oldest running handler return. */
@@ -72,7 +77,7 @@ export async function scriptedGroup(t: TestContext, mode: GroupMode, options: Cl
     async accept() {
       await group.pass(200, 'silent')
       group.socket().onopen?.()
-      await group.receive({ type: 'subscribed', mode, member: '_m', leaseMs: LEASE_MS })
+      await group.receive({ type: 'subscribed', mode, member: '_m', groupId: '7', leaseMs: LEASE_MS })
     },
   }
   await group.accept()

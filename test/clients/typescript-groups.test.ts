@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { LeaseLost, type ClientOptions } from '../../clients/typescript/src/client.ts'
+import { reasonFor } from '../../clients/typescript/src/groups/failure.ts'
 import { LEASE_MS, scriptedGroup } from './scripted-group.ts'
 
 const CLAIM = { partition: 0, fence: 1 }
@@ -41,7 +42,7 @@ test('rejoins under its id, then commits and skips what it has done', async (t) 
   assert.equal(group.socket().closeCode, 4_000)
   await group.finish()
   await group.accept()
-  assert.deepEqual(group.sent('subscribe', 'group'), [{ name: 'g', mode: 'ordered', member: '_m' }])
+  assert.deepEqual(group.sent('subscribe', 'group'), [{ name: 'g', id: '7', mode: 'ordered', member: '_m' }])
   await group.assign(2)
   await group.records([0, 1], { fence: 2 })
   assert.deepEqual(group.sent('ack', 'positions'), [{ partition: 0, fence: 2, nextOffset: 1 }])
@@ -53,7 +54,7 @@ test('commits and skips nothing after a seek, and waits for the old handler', as
   await group.finish()
   await group.receive({ type: 'goaway' })
   await group.accept()
-  await group.assign(2, 'other')
+  await group.assign(2, { source: 'other' })
   await group.records([0], { fence: 2, source: 'other' })
   assert.ok(group.started[1]!.signal.aborted)
   group.started[1]!.done()
@@ -62,18 +63,42 @@ test('commits and skips nothing after a seek, and waits for the old handler', as
   assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0, 1, 0], []])
 })
 
-test('gives up a partition after half a lease of silence, and does not ack a handler that returns early', async (t) => {
+test('keeps a handler while no broker answers, and aborts it when its partition does not come back', async (t) => {
   const group = await member(t)
-  await group.pass(LEASE_MS / 2 - 200, 'silent')
+  await group.pass(LEASE_MS / 2 + 2_400, 'silent')
+  assert.equal(group.warnings.filter((text) => /0@0 .* goes on/.test(text)).length, 1)
+  await group.accept()
+  await group.pass(4_600)
   assert.ok(!group.started[0]!.signal.aborted)
-  await group.pass(200, 'silent')
+  await group.pass(600)
   assert.ok(group.started[0]!.signal.reason instanceof LeaseLost)
   await group.finish()
-  await group.accept()
   await group.assign(2)
   await group.records([0], { fence: 2 })
   assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0, 0], []])
 })
+
+test('aborts a handler whose partition comes back beyond its record', async (t) => {
+  const group = await member(t)
+  await group.receive({ type: 'revoked', partitions: [CLAIM], reason: 'lease' })
+  assert.ok(!group.started[0]!.signal.aborted)
+  await group.assign(3, { nextOffset: 1 })
+  assert.ok(group.started[0]!.signal.aborted)
+  assert.match(group.warnings.join(), /Lost the lease of record 0@0 of 't'/)
+})
+
+for (const attempt of [1, 2])
+  test(`sends a failure again after a reconnect only if it was not counted (attempt ${attempt})`, async (t) => {
+    const group = await member(t)
+    group.started[0]!.fail({ delayMs: 0 })
+    await group.finish()
+    await group.receive({ type: 'goaway' })
+    await group.accept()
+    await group.assign(2, { attempt })
+    await group.records([0], { fence: 2 })
+    const expected = attempt === 1 ? [[0], [{ record: '0@0', fence: 2, delayMs: 0 }]] : [[0, 0], []]
+    assert.deepEqual([group.offsets(), group.sent('ack', 'failed')], expected)
+  })
 
 test('starts no buffered record after a freeze, even if an old heartbeat arrives first', async (t) => {
   const group = await member(t)
@@ -82,6 +107,9 @@ test('starts no buffered record after a freeze, even if an old heartbeat arrives
   await group.receive({ type: 'heartbeat', subs: [] })
   await group.pass(400)
   assert.deepEqual(group.offsets(), [0])
+  assert.match(group.warnings.join(), /was blocked for 6(\.\d)? s while it worked on record 0@0 of 't'/)
+  for (const { type } of group.socket().sent.slice()) if (type === 'ping') await group.receive({ type: 'pong' })
+  assert.deepEqual(group.offsets(), [0, 1])
 })
 
 test('releases a partition after its handler, and a late cancellation does not undo that', async (t) => {
@@ -113,6 +141,7 @@ test('bounds the buffer behind a slow handler', async (t) => {
     await group.records(Array.from({ length: granted() - sent }, () => sent++), { fence: 1 })
     assert.ok(sent <= 2_050)
   }
+  assert.deepEqual(group.sent('pause', 'partitions'), [])
 })
 
 test('a member that stops during a reconnect commits before it leaves', async (t) => {
@@ -122,7 +151,7 @@ test('a member that stops during a reconnect commits before it leaves', async (t
   await group.finish()
   await group.accept()
   await group.assign(2)
-  assert.deepEqual(group.socket().sent.map(({ type }) => type), ['subscribe', 'ack', 'unsubscribe'])
+  assert.deepEqual(group.socket().sent.map(({ type }) => type), ['subscribe', 'drain', 'ack', 'unsubscribe'])
   await group.receive({ type: 'end' })
   await group.ended
   assert.deepEqual([group.socket().closeCode, group.warnings], [1_000, []])
@@ -147,20 +176,54 @@ test('a queue worker asks for one record per idle handler, and repeats only unco
   await group.receive({ type: 'goaway' })
   await group.accept()
   assert.deepEqual([group.sent('ack', 'delivery'), group.sent('ack', 'done')], [['D'], ['0@1']])
+  assert.deepEqual(group.sent('credit', 'records'), [])
+  await group.confirm()
+  assert.deepEqual(group.sent('credit', 'records'), [2])
 })
 
-test('counts an extension from its request, and reports a refused or expired lease', async (t) => {
+test('extends without waiting for replies, and only a broker ends a lease', async (t) => {
   const group = await worker(t)
   const lost = () => group.started.map(({ signal }) => signal.aborted)
-  await group.pass(LEASE_MS / 3 + 1_000)
+  await group.pass(2 * LEASE_MS + 400)
+  assert.deepEqual([group.sent('ack', 'extend').length, lost()], [6, [false, false]])
   await group.receive({ type: 'acked', id: group.sent('ack', 'id')[0], lost: ['0@1'], leaseMs: LEASE_MS })
-  await group.pass(LEASE_MS - 1_600)
   assert.deepEqual(lost(), [false, true])
-  await group.pass(400)
-  assert.deepEqual(lost(), [true, true])
-  group.started[1]!.done()
   await group.finish()
-  assert.deepEqual(group.sent('ack', 'done'), ['0@1'])
+  await group.finish()
+  assert.deepEqual(group.sent('ack', 'done'), ['0@0'])
+  group.started[1]!.done()
+  assert.deepEqual(group.sent('ack', 'done'), ['0@0', '0@1'])
+})
+
+test('does not run a record again that comes back while it runs, or while its ack is on the way', async (t) => {
+  const group = await worker(t)
+  await group.finish()
+  const records = [0, 1].map((offset) => ({ partition: 0, offset, attempt: 2 }))
+  await group.records([], { delivery: 'E', leaseMs: LEASE_MS, records })
+  await group.receive({ type: 'acked', id: group.sent('ack', 'id')[0], lost: ['0@0'] })
+  await group.finish()
+  assert.deepEqual([group.sent('ack', 'delivery'), group.sent('ack', 'done')], [['D', 'E', 'E'], ['0@0', '0@0', '0@1']])
+  assert.deepEqual([group.offsets(), group.warnings], [[0, 1], []])
+})
+
+test('describes whatever was thrown', () => {
+  const cycle = new Error('again')
+  cycle.cause = cycle
+  const fields: Record<string, unknown> = { status: 503n }
+  fields['self'] = fields
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  revoke()
+  const refused = Object.assign(new AggregateError([new Error('connect ::1')]), { code: 'ECONNREFUSED' })
+  const thrown = [cycle, fields, Object.create(null), '', Symbol('a'), proxy, new TypeError('fetch\nfailed', { cause: refused })]
+  assert.deepEqual(thrown.map(reasonFor), [
+    'Error: again',
+    '{"status":"503"}',
+    '{}',
+    'The handler threw an empty text',
+    'The handler threw Symbol(a)',
+    'The handler threw a value of type object that cannot be printed.',
+    'TypeError: fetch failed <- AggregateError ECONNREFUSED <- Error: connect ::1',
+  ])
 })
 
 test('releases a record that arrives while the worker is stopping', async (t) => {
@@ -198,14 +261,4 @@ test('takes a reused key for a duplicate, but not the failure of another partiti
   assert.deepEqual(receipts.map(({ partition, duplicate }) => [partition, duplicate]), [[2, true], [1, false]])
   results[1] = { problem: { code: 'offset-mismatch' } }
   await assert.rejects(client.produce('out', [{}, {}], { from: started[1] }), /idempotency-key-reused/)
-})
-
-test('a release after an output ends the fence', async (t) => {
-  const group = await scriptedGroup(t, 'ordered', { fetch: () => Promise.resolve(Response.json({ results: [{}] })) })
-  await group.assign(1)
-  await group.records([0], { fence: 1 })
-  await group.client.produce('out', [{}], { from: group.started[0] })
-  group.started[0]!.release()
-  await group.finish()
-  assert.deepEqual([group.offsets(), group.sent('release', 'partitions')], [[0], [CLAIM]])
 })

@@ -5,7 +5,7 @@ import { WebSocket } from 'ws'
 import { createSynodClient, SynodProblem } from '../src/client.ts'
 
 const [url = '', topic = '', action] = process.argv.slice(3)
-const { KEY: key, CA_FILE: caFile, TOKENS, COUNT = '1' } = process.env
+const { KEY: key, CA_FILE: caFile, CERT_FILE: certFile, KEY_FILE: keyFile, TOKENS, COUNT = '1' } = process.env
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
 
@@ -19,11 +19,14 @@ async function token(): Promise<string> {
 try {
   // The subscription uses the standard WebSocket, which sends an `auth` frame. The worker sends a header.
   const socket = action === 'work' ? { WebSocket } : {}
-  const client = createSynodClient(url, { key, token: TOKENS === undefined ? undefined : token, caFile, ...socket })
+  const client = createSynodClient(url, { key, token: TOKENS === undefined ? undefined : token, caFile, certFile, keyFile, ...socket })
   process.stderr.write(`${inspect(client, { depth: null })}\n`)
   if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
   else if (action === 'subscribe') for await (const { offset } of client.subscribe(topic)) say(`record ${offset}`)
-  else for (let left = Number(COUNT); left > 0; left--) await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
+  else if (action === 'token') {
+    const created = await client.createToken({ grants: [`read:${topic}`], subject: 'ada', expiresInMs: 600_000 })
+    say(`created ${created.token} ${created.expiresAt}`)
+  } else for (let left = Number(COUNT); left > 0; left--) await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
   say('end')
 } catch (error) {
   process.stderr.write(`${inspect(error, { depth: null })}\n`)

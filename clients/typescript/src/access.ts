@@ -11,28 +11,49 @@ export interface AccessOptions {
   readonly token?: (() => string | Promise<string>) | undefined
   /** The certificate of a private CA (PEM), which replaces the public CAs. Only in Node. */
   readonly caFile?: string | undefined
+  /** A client certificate (PEM), followed by its intermediate CAs. It needs `keyFile`. Only in Node. */
+  readonly certFile?: string | undefined
+  /** The private key of `certFile` (PEM). */
+  readonly keyFile?: string | undefined
+}
+
+interface TlsOptions {
+  readonly ca?: string
+  /** Each certificate in `ca` is trusted, also an intermediate CA without its root. */
+  readonly allowPartialTrustChain?: true
+  readonly cert?: string
+  readonly key?: string
 }
 
 const TOKEN_MS_MAX = 10_000
 
 /** The credentials and the trusted CA, shared by all calls and sockets of a client. */
 export class Access {
-  /** The TLS options for `caFile`. Each certificate in it is trusted, also an intermediate CA without its root. */
-  readonly tls: { readonly ca: string; readonly allowPartialTrustChain: true } | undefined
   /** Makes Node's `fetch` and `WebSocket` apply `tls`. */
   readonly trust: { readonly dispatcher?: unknown }
+  readonly #tls: TlsOptions | undefined
   readonly #ask: AccessOptions['token']
   #current: string | undefined
   #asking: Promise<string> | undefined
 
-  constructor({ key, token, caFile }: AccessOptions) {
+  constructor(options: AccessOptions) {
+    const { key, token } = options
     if (key !== undefined && token !== undefined) throw new TypeError('Pass either `key` or `token`, not both.')
     if (token !== undefined && typeof token !== 'function')
       throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
     this.#current = key === undefined ? undefined : checked(key)
     this.#ask = token
-    this.tls = caFile === undefined ? undefined : { ca: readCertificates(caFile), allowPartialTrustChain: true }
+    this.#tls = tlsOf(options)
     this.trust = this.tls === undefined ? {} : { dispatcher: agentFor(this.tls) }
+  }
+
+  /** A getter, so that printing a client does not show the private key. */
+  get tls(): TlsOptions | undefined {
+    return this.#tls
+  }
+
+  get hasCertificate(): boolean {
+    return this.#tls?.cert !== undefined
   }
 
   get canRenew(): boolean {
@@ -77,12 +98,19 @@ interface NodeProcess {
   getBuiltinModule?(id: 'node:fs'): { readFileSync(path: string, encoding: 'utf8'): string }
 }
 
+function tlsOf({ caFile, certFile, keyFile }: AccessOptions): TlsOptions | undefined {
+  if ((certFile === undefined) !== (keyFile === undefined)) throw new TypeError('Pass `certFile` and `keyFile` together.')
+  const trusted = caFile === undefined ? undefined : ({ ca: readPem(caFile, 'certificate'), allowPartialTrustChain: true } as const)
+  if (certFile === undefined || keyFile === undefined) return trusted
+  return { ...trusted, cert: readPem(certFile, 'certificate'), key: readPem(keyFile, 'private key') }
+}
+
 /** An import of node:fs would break bundlers for browsers. */
-function readCertificates(file: string): string {
+function readPem(file: string, content: 'certificate' | 'private key'): string {
   const fs = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule?.('node:fs')
-  if (fs === undefined) throw new TypeError('The option `caFile` works only in Node. A browser has its own list of CAs.')
+  if (fs === undefined) throw new TypeError('The options `caFile` and `certFile` work only in Node. A browser has its own certificates.')
   const text = fs.readFileSync(file, 'utf8')
-  if (!text.includes('-----BEGIN CERTIFICATE-----')) throw new TypeError(`${file} holds no certificate in PEM format.`)
+  if (!text.includes(`${content.toUpperCase()}-----`)) throw new TypeError(`${file} holds no ${content} in PEM format.`)
   return text
 }
 
@@ -91,6 +119,6 @@ function agentFor(connect: object): unknown {
   void new Headers()
   const agents = [2, 1].map((version): unknown => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)))
   const Agent = agents.find((agent) => agent !== undefined)?.constructor as (new (options: object) => unknown) | undefined
-  if (Agent === undefined) throw new TypeError('The option `caFile` needs the `fetch` of Node.')
+  if (Agent === undefined) throw new TypeError('The options `caFile` and `certFile` need the `fetch` of Node.')
   return new Agent({ connect })
 }

@@ -130,7 +130,7 @@ export class Brokers {
       method,
       headers: credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
       // A redirect could lead to plain HTTP, or to a host that is not a broker.
-      redirect: credential === undefined ? 'follow' : 'manual',
+      redirect: credential === undefined && !this.#access.hasCertificate ? 'follow' : 'manual',
       signal,
       ...this.#access.trust,
       ...(body === undefined ? {} : { body }),

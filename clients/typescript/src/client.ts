@@ -1,7 +1,8 @@
 import { Access, type AccessOptions } from './access.ts'
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
 import { base64Of } from './frames.ts'
-import { consume, work, type ConsumeOptions, type Handler, type WorkOptions } from './groups/consume.ts'
+import { consume, consumeBatches, work, workBatch } from './groups/consume.ts'
+import type { ConsumeBatchesOptions, ConsumeOptions, GroupBatch, Handler, WorkBatchOptions, WorkOptions } from './groups/consume.ts'
 import type { GroupRecord } from './groups/lease.ts'
 import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
@@ -14,6 +15,8 @@ import type {
   ProduceOptions,
   ReadOptions,
   StreamOptions,
+  Token,
+  TokenSpec,
   TopicSpec,
 } from './options.ts'
 import { Reachability } from './reachability.ts'
@@ -23,7 +26,8 @@ import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } 
 
 export type { AccessOptions } from './access.ts'
 export type { Credit, Failure, GroupMode } from './frames.ts'
-export type { ConsumeOptions, Handler, WorkOptions } from './groups/consume.ts'
+export type { ConsumeBatchesOptions, ConsumeOptions, GroupBatch, Handler, WorkBatchOptions, WorkOptions } from './groups/consume.ts'
+export { PermanentFailure } from './groups/failure.ts'
 export { LeaseLost, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
 export type * from './options.ts'
@@ -89,9 +93,15 @@ export interface SynodClient {
   consume(topic: string, options: ConsumeOptions): AsyncGenerator<GroupRecord, void, void>
   /**
    * Like `consume`, but calls `handler` for up to `concurrency` records at once. A record is done when its handler returns, and
-   * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished.
+   * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished, or `stopTimeoutMs` has passed.
    */
   work(topic: string, options: WorkOptions, handler: Handler): Promise<void>
+  /** Like `consume`, but yields batches. The records without an outcome of their own are done when the loop asks for the next batch. */
+  consumeBatches(topic: string, options: ConsumeBatchesOptions): AsyncGenerator<GroupBatch, void, void>
+  /** Like `work`, for batches. The handler's return or error counts for the records without an outcome of their own. */
+  workBatch(topic: string, options: WorkBatchOptions, handler: Handler<GroupBatch>): Promise<void>
+  /** Creates a short-lived token from the client's key, for a browser or an end user. */
+  createToken(spec?: TokenSpec, options?: CallOptions): Promise<Token>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
 }
@@ -181,6 +191,12 @@ export function createSynodClient(
     subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
     consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
     work: (topic, more, handler) => work({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
+    consumeBatches: (topic, more) => consumeBatches({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    workBatch: (topic, more, handler) => workBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
+    async createToken(spec = {}, more = {}) {
+      const answer = await send({ method: 'POST', path: '/v1/tokens', headers: JSON_HEADERS, body: JSON.stringify(spec) }, more)
+      return (await answer.json()) as Token
+    },
     get,
   }
 }

@@ -21,6 +21,8 @@ export interface Claim {
 export interface Assignment extends Claim {
   readonly nextOffset: number
   readonly source: string
+  /** Of the record at `nextOffset`. */
+  readonly attempt: number
 }
 
 export interface Failure {
@@ -28,6 +30,20 @@ export interface Failure {
   readonly delayMs?: number | undefined
   /** Shown for a record that is parked or holds up its partition. Only 200 bytes are kept. */
   readonly reason?: string | undefined
+  /** Parks the record at once, because another attempt cannot succeed. */
+  readonly park?: boolean | undefined
+}
+
+export interface GroupRequest {
+  readonly name: string
+  readonly id?: string | undefined
+  readonly mode: GroupMode | undefined
+  readonly member: string | undefined
+}
+
+export interface GroupTimes {
+  readonly leaseMs?: number
+  readonly timeoutMs?: number
 }
 
 /** Records are written as `0@17`. */
@@ -37,6 +53,9 @@ export interface Ack {
   readonly done?: readonly string[]
   readonly failed?: readonly (Failure & { readonly record: string; readonly fence?: number })[]
   readonly released?: readonly string[]
+  /** These two belong to `released`. */
+  readonly delayMs?: number | undefined
+  readonly fence?: number
   readonly extend?: boolean
 }
 
@@ -47,7 +66,7 @@ export type ClientFrame =
       readonly sid: string
       readonly topic: string
       readonly partitions?: readonly number[]
-      readonly group?: { readonly name: string; readonly mode: GroupMode | undefined; readonly member: string | undefined }
+      readonly group?: GroupRequest
       readonly from?: string | undefined
       readonly cursor?: string
       readonly credit: Credit
@@ -55,7 +74,9 @@ export type ClientFrame =
   | { readonly type: 'credit'; readonly sid: string; readonly records: number; readonly bytes: number }
   | ({ readonly type: 'ack'; readonly id?: string; readonly sid: string } & Ack)
   | { readonly type: 'release'; readonly sid: string; readonly partitions: readonly Claim[] }
-  | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest: 'released' | undefined }
+  | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest: 'released' }
+  | { readonly type: 'pause'; readonly sid: string; readonly partitions: readonly number[] }
+  | { readonly type: 'drain'; readonly sid: string }
   | { readonly type: 'auth'; readonly id: string; readonly token: string }
   | { readonly type: 'ping' }
 
@@ -82,14 +103,17 @@ export type ServerFrame =
       readonly positions: readonly { readonly partition: number; readonly nextOffset: number }[]
       readonly mode?: GroupMode
       readonly member?: string
+      readonly groupId?: string
+      readonly topicId?: string
       readonly leaseMs?: number
+      readonly timeoutMs?: number
     }
   | RecordsFrame
   | { readonly type: 'assigned'; readonly partitions: readonly Assignment[] }
   | { readonly type: 'revoking'; readonly partitions: readonly Claim[] }
   | { readonly type: 'revoked'; readonly partitions: readonly Claim[]; readonly reason: string }
   | { readonly type: 'acked'; readonly id: string; readonly lost: readonly string[]; readonly leaseMs?: number }
-  | { readonly type: 'heartbeat'; readonly subs: readonly { readonly leaseMs?: number }[] }
+  | { readonly type: 'heartbeat'; readonly subs: readonly GroupTimes[] }
   | { readonly type: 'reset'; readonly lost: number }
   | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly id?: string; readonly problem: Problem }

@@ -79,6 +79,21 @@ export interface StreamOptions extends ReadOptions {
   readonly follow?: boolean | undefined
 }
 
+export interface TokenSpec {
+  /** A subset of the key's grants, such as `read:orders`. Default: all of them. */
+  readonly grants?: readonly string[] | undefined
+  /** Names the token's user in the audit log. */
+  readonly subject?: string | undefined
+  /** Default: one hour. */
+  readonly expiresInMs?: number | undefined
+}
+
+export interface Token {
+  readonly token: string
+  /** RFC 3339. */
+  readonly expiresAt: string
+}
+
 export interface TopicSpec {
   readonly partitions?: number
   readonly replicationFactor?: number

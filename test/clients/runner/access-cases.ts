@@ -3,9 +3,9 @@ import { createServer } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
 import { generateKey } from '../../../src/access/keys.ts'
 import { within } from '../../support/eventually.ts'
-import { launchTlsCluster } from '../../support/tls/tls-cluster.ts'
+import { bothPorts, launchTlsCluster } from '../../support/tls/tls-cluster.ts'
 import { AccessScene } from './access-scene.ts'
-import type { Action, Caller } from './caller.ts'
+import type { Caller } from './caller.ts'
 import type { CaseResult } from './cases.ts'
 import { PATIENCE_MS } from './group-worker.ts'
 
@@ -14,8 +14,8 @@ const ACTIONS = ['produce', ...READERS] as const
 const HOUR_MS = 3_600_000
 /** The broker warns after half of this. The rest must suffice for a renewal on a busy machine. */
 const TOKEN_MS = 6_000
-/** Matches the secret part of a key or a token. */
-const SECRET = /synod_key_\w{12}_\w{8}|synod_token_\w{8}/
+/** Matches the secret part of a key or a token, and a private key. */
+const SECRET = /synod_key_\w{12}_\w{8}|synod_token_\w{8}|PRIVATE KEY/
 
 const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void>>> = {
   'access-key': key,
@@ -25,6 +25,8 @@ const ACCESS_CASES: Readonly<Record<string, (scene: AccessScene) => Promise<void
   'access-renewal': renewal,
   'access-expired': expired,
   'access-revoked': revoked,
+  'access-token': createToken,
+  'access-certificate': clientCertificate,
   'access-limit': rateLimit,
   'access-redirect': redirect,
 }
@@ -35,7 +37,11 @@ export async function runAccessCases(
   folder: string,
   onCase: (result: CaseResult) => void,
 ): Promise<CaseResult[]> {
-  const cluster = await launchTlsCluster({ folder, brokers: 1 })
+  const cluster = await launchTlsCluster({
+    folder,
+    brokers: 1,
+    flags: (certificates) => [...bothPorts(certificates), '--public-tls-client-ca-file', certificates.caFile],
+  })
   const results: CaseResult[] = []
   try {
     for (const [name, accessCase] of Object.entries(ACCESS_CASES)) {
@@ -76,6 +82,26 @@ async function key(scene: AccessScene): Promise<void> {
   await each(READERS, (action) => scene.start(action, options).receives(3))
 }
 
+async function createToken(scene: AccessScene): Promise<void> {
+  await scene.store()
+  const creator = scene.start('token', { key: (await scene.createKey()).key })
+  await creator.ends()
+  const [token = '', expiresAt = ''] = creator.created
+  assert.ok(Math.abs(Date.parse(expiresAt) - Date.now() - HOUR_MS / 6) < HOUR_MS / 12, `The token expires at ${expiresAt}.`)
+  await scene.start('subscribe', { key: token }).receives(1)
+  await scene.start('produce', { key: token }).ends('forbidden')
+}
+
+async function clientCertificate(scene: AccessScene): Promise<void> {
+  const rules = [{ claim: 'cn', value: 'billing', grants: scene.grants }]
+  await scene.admin('PUT /v1/issuers/machines', { kind: 'certificate', rules })
+  const files = scene.issueCertificate('billing')
+  await scene.start('produce', files).ends()
+  await each(READERS, (action) => scene.start(action, files).receives(1))
+  await scene.start('produce', scene.issueCertificate('stranger')).ends('forbidden')
+  await scene.start('produce', { certFile: files.certFile }).ends('error')
+}
+
 async function wrongKey(scene: AccessScene): Promise<void> {
   const { key: valid } = await scene.createKey()
   await each(ACTIONS, (action) => scene.start(action, { key: generateKey().text }).ends('unauthenticated'))
@@ -84,7 +110,7 @@ async function wrongKey(scene: AccessScene): Promise<void> {
 }
 
 async function missingGrant(scene: AccessScene): Promise<void> {
-  const needs: Record<Action, string> = { produce: 'produce:', subscribe: 'read:', work: 'join:' }
+  const needs: Record<(typeof ACTIONS)[number], string> = { produce: 'produce:', subscribe: 'read:', work: 'join:' }
   await each(ACTIONS, async (action) => {
     const caller = scene.start(action, await scene.createKey(scene.grants.filter((grant) => !grant.startsWith(needs[action]))))
     await caller.ends('forbidden')

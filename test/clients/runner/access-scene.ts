@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { connect, createServer, type AddressInfo, type Server } from 'node:net'
+import { dirname, join } from 'node:path'
 import { clusterSecretToken, signToken } from '../../../src/access/tokens.ts'
 import type { TestKey } from '../../access/secured-cluster.ts'
 import { tlsCall } from '../../support/tls/tls-call.ts'
@@ -57,6 +59,14 @@ export class AccessScene {
   /** Signed here, so that its lifetime may be negative. */
   token({ id }: TestKey, expiresInMs: number): string {
     return signToken(this.#secret, { kind: 'token', keyId: id, expiresAtMs: Date.now() + expiresInMs })
+  }
+
+  issueCertificate(commonName: string): { readonly certFile: string; readonly keyFile: string } {
+    const { cert, key } = this.#cluster.authority.issue({ commonName })
+    const path = join(dirname(this.#broker.secretFile), commonName)
+    writeFileSync(`${path}.pem`, cert)
+    writeFileSync(`${path}.key`, key)
+    return { certFile: `${path}.pem`, keyFile: `${path}.key` }
   }
 
   async store(): Promise<void> {

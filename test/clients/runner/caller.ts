@@ -4,12 +4,14 @@ import { createInterface } from 'node:readline'
 import { within } from '../../support/eventually.ts'
 import { PATIENCE_MS } from './group-worker.ts'
 
-export type Action = 'produce' | 'subscribe' | 'work'
+export type Action = 'produce' | 'subscribe' | 'work' | 'token'
 
 export interface CallerOptions {
   readonly url: string
   readonly caFile: string | undefined
   readonly key?: string
+  readonly certFile?: string
+  readonly keyFile?: string
   /** Answers the client's token function, whose calls count from 1. The text `throw` makes it fail. */
   readonly token?: (call: number) => string | Promise<string>
   /** How many records `produce` stores. */
@@ -22,12 +24,15 @@ export class Caller {
   /** All that the process has written. */
   readonly transcript: string[] = []
   tokenCalls = 0
+  /** The token and its expiry, from the action `token`. */
+  created: readonly string[] = []
   readonly #child: ChildProcessWithoutNullStreams
   #end: string | undefined
   #isClosed = false
 
-  constructor(program: string, topic: string, action: Action, { url, caFile, key, token, count }: CallerOptions) {
-    const variables = { KEY: key, CA_FILE: caFile, TOKENS: token === undefined ? undefined : '1', COUNT: count?.toString() }
+  constructor(program: string, topic: string, action: Action, options: CallerOptions) {
+    const { url, caFile, certFile, keyFile, key, token, count } = options
+    const variables = { KEY: key, CA_FILE: caFile, CERT_FILE: certFile, KEY_FILE: keyFile, TOKENS: token === undefined ? undefined : '1', COUNT: count?.toString() }
     this.#child = spawn('sh', [program, 'caller', url, topic, action], { env: { ...process.env, ...variables } })
     const kill = (): void => this.kill()
     process.once('exit', kill)
@@ -38,8 +43,9 @@ export class Caller {
     this.#child.stdin.on('error', () => undefined)
     createInterface({ input: this.#child.stderr }).on('line', (line) => this.transcript.push(`! ${line}`))
     createInterface({ input: this.#child.stdout }).on('line', (line) => {
+      const [event, detail = '', ...rest] = line.split(' ')
+      if (event === 'created') return void (this.created = [detail, ...rest])
       this.transcript.push(`< ${line}`)
-      const [event, detail = ''] = line.split(' ')
       if (event === 'record') this.offsets.push(Number(detail))
       else if (event === 'end') this.#end = detail
       else if (event === 'token') void this.#answer(token?.(++this.tokenCalls))

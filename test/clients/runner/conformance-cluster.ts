@@ -46,6 +46,15 @@ export class ConformanceCluster implements Deeds {
     this.#cluster.pause(this.#cluster.ids[0]!)
   }
 
+  /** Freezes all brokers but the first. */
+  freezeMajority(): void {
+    for (const id of this.#cluster.ids.slice(1)) this.#cluster.pause(id)
+  }
+
+  thaw(): void {
+    for (const id of this.#cluster.ids) this.#cluster.resume(id)
+  }
+
   async stopMajority(): Promise<void> {
     const [first, ...others] = this.#cluster.ids
     await Promise.all(others.map((id) => this.#cluster.end(id, 'SIGKILL')))

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { createSynodClient, type SynodClient } from '../../../clients/typescript/src/client.ts'
+import { createSynodClient, type RecordInput, type SynodClient } from '../../../clients/typescript/src/client.ts'
 import type { GroupConfig, GroupMode } from '../../../src/types/group-settings.ts'
 import type { GroupStatus } from '../../../src/types/group-status.ts'
 import { within } from '../../support/eventually.ts'
@@ -10,49 +12,109 @@ import { GroupWorker, PATIENCE_MS } from './group-worker.ts'
 /** Longer than the runner waits, so that an expired lease cannot hide a missing ack or release. */
 const LONG_LEASE_MS = 120_000
 
+/** The shortest lease that a group can have. */
+export const SHORT_LEASE_MS = 5_000
+
+export type GroupCase = (scene: GroupScene) => Promise<void>
+
+type Style = 'work' | 'loop' | 'manual' | 'work-batch' | 'loop-batch'
+
+interface WorkerOptions {
+  readonly urls?: readonly string[]
+  readonly mode?: GroupMode
+  readonly member?: string
+  readonly from?: string
+  readonly concurrency?: number
+  readonly blockMs?: number
+  readonly stopMs?: number
+}
+
 /** A topic with one group and its workers. */
 export class GroupScene {
   readonly mode: GroupMode
+  readonly isQueue: boolean
   readonly workers: GroupWorker[] = []
   /** Records that started while another handler had the same record or ordered partition. */
   readonly overlaps: string[] = []
-  readonly #program: string
-  readonly #urls: readonly string[]
-  readonly #topic: string
+  readonly program: string
+  readonly urls: readonly string[]
+  readonly topic: string
   readonly #client: SynodClient
+  readonly #servers: Server[] = []
 
   constructor(program: string, urls: readonly string[], name: string, mode: GroupMode) {
     this.mode = mode
-    this.#program = program
-    this.#urls = urls
-    this.#topic = `${name}-${mode}`
+    this.isQueue = mode === 'queue'
+    this.program = program
+    this.urls = urls
+    this.topic = `${name}-${mode}`
     this.#client = createSynodClient(urls)
   }
 
   /** Creates the topic with `each` records per partition, and the group. Returns the ids of the records. */
   async create(partitions: number, each: number, config: Partial<GroupConfig> = {}): Promise<string[]> {
-    await this.#client.createTopic(this.#topic, { partitions })
-    const records = Array.from({ length: partitions * each }, (_, index) => ({ partition: index % partitions, value: index }))
-    const receipts = await this.#client.produce(this.#topic, records)
+    const ids = await this.createTopic(partitions, each)
     await this.call('PUT', '', { mode: this.mode, config: { leaseMs: LONG_LEASE_MS, retryMs: 0, ...config } })
-    return receipts.map(({ partition, offset }) => `${partition}@${offset}`).toSorted()
+    return ids
   }
 
-  start(style: 'work' | 'loop' | 'manual', member?: string): GroupWorker {
-    const args = [this.#program, 'worker', this.#urls.join(','), this.#topic, this.mode, style]
-    const unitOf = (id: string) => (this.mode === 'queue' ? id : id.split('@')[0])
-    const worker = new GroupWorker(member === undefined ? args : [...args, member], (id) => {
+  async createTopic(partitions: number, each: number): Promise<string[]> {
+    await this.#client.createTopic(this.topic, { partitions })
+    const records = Array.from({ length: partitions * each }, (_, index) => ({ partition: index % partitions, value: index }))
+    return each === 0 ? [] : this.produce(records)
+  }
+
+  /** Returns the ids of the records. */
+  async produce(records: readonly RecordInput[]): Promise<string[]> {
+    const receipts = await this.#client.produce(this.topic, records)
+    return receipts.map(({ partition, offset }) => `${partition}@${offset}`)
+  }
+
+  start(style: Style, options: WorkerOptions = {}): GroupWorker {
+    const { urls = this.urls, mode = this.mode, member, concurrency, blockMs, stopMs, from } = options
+    const args = [this.program, 'worker', urls.join(','), this.topic, mode, style, ...(member === undefined ? [] : [member])]
+    const env = { CONCURRENCY: concurrency?.toString(), BLOCK_MS: blockMs?.toString(), STOP_MS: stopMs?.toString(), FROM: from }
+    const unitOf = (id: string) => (this.isQueue ? id : id.split('@')[0])
+    const worker = new GroupWorker(args, env, (id) => {
       if (this.workers.some(({ running }) => [...running].some((other) => unitOf(other) === unitOf(id)))) this.overlaps.push(id)
     })
     this.workers.push(worker)
     return worker
   }
 
+  /** A way to the last broker that a case can cut. */
+  async line(): Promise<{ readonly url: string; cut(): void; repair(): void }> {
+    const sockets: Socket[] = []
+    let isCut = false
+    const { hostname: host, port } = new URL(this.urls.at(-1)!)
+    const server = createServer({ noDelay: true }, (near) => {
+      if (isCut) return void near.destroy()
+      const far = connect({ host, port: Number(port), noDelay: true })
+      near.on('error', () => far.destroy()).pipe(far).on('error', () => near.destroy()).pipe(near)
+      sockets.push(near, far)
+    })
+    this.#servers.push(server)
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    return {
+      url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      cut() {
+        isCut = true
+        for (const socket of sockets) socket.destroy()
+      },
+      repair: () => void (isCut = false),
+    }
+  }
+
+  close(): void {
+    for (const worker of this.workers) worker.signal('SIGKILL')
+    for (const server of this.#servers) server.close()
+  }
+
   /** Calls the group's API at the last broker, which no case kills. */
   call(method: string, path: string, body?: object): Promise<Record<string, unknown>> {
     return within(PATIENCE_MS, async () => {
       const init = body === undefined ? { method } : json(method, body)
-      const answer = await call(this.#urls.at(-1)!, `/v1/topics/${this.#topic}/groups/g${path}`, init)
+      const answer = await call(this.urls.at(-1)!, `/v1/topics/${this.topic}/groups/g${path}`, init)
       assert.ok(answer.status < 300, JSON.stringify(answer.body))
       return answer.body
     })
@@ -62,9 +124,13 @@ export class GroupScene {
     return (await this.call('GET', '')) as unknown as GroupStatus
   }
 
+  async parked(): Promise<readonly { readonly offset: number; readonly reason: string }[]> {
+    return (await this.call('GET', '/parked'))['items'] as { offset: number; reason: string }[]
+  }
+
   until(isReached: (status: GroupStatus) => boolean): Promise<void> {
     return within(PATIENCE_MS, async () => {
-      await delay(25)
+      await delay(50)
       const status = await this.status()
       assert.ok(isReached(status), `The group did not reach ${String(isReached)}: ${JSON.stringify(status)}`)
     })
@@ -78,12 +144,12 @@ export class GroupScene {
   }
 
   createOutput(): Promise<void> {
-    return this.#client.createTopic(`${this.#topic}-out`, { partitions: 1 })
+    return this.#client.createTopic(`${this.topic}-out`, { partitions: 1 })
   }
 
   /** The keys of the stored outputs. */
   async outputs(): Promise<string[]> {
-    const page = await this.#client.get(`/v1/topics/${this.#topic}-out/records?consistency=linearizable`)
+    const page = await this.#client.get(`/v1/topics/${this.topic}-out/records?consistency=linearizable`)
     return (page as { records: { key: string }[] }).records.map(({ key }) => key).toSorted()
   }
 }

@@ -5,24 +5,30 @@ import { within } from '../../support/eventually.ts'
 
 export const PATIENCE_MS = 45_000
 
-export type Ending = 'return' | 'throw' | 'done' | 'fail' | 'release'
+type Verb = 'return' | 'throw' | 'done' | 'fail' | 'park' | 'release' | 'block' | 'produce'
+/** A command without its record. */
+type Command = Verb | `${Verb} ${string}`
+/** Undefined leaves the handler waiting. */
+type Rule = (id: string) => Command | undefined
 
 /** A worker process of any language. See "The worker" in clients/CONFORMANCE.md. */
 export class GroupWorker {
   /** Each record that a handler got, as `0@17 ATTEMPT`. */
   readonly started: string[] = []
   readonly lost: string[] = []
+  readonly warnings: string[] = []
   /** The records whose handlers wait for a command. */
   readonly running = new Set<string>()
   /** Both directions and standard error, to explain a failure. */
   readonly transcript: string[] = []
   readonly #child: ChildProcessWithoutNullStreams
   readonly #outputs: string[] = []
-  #rule: ((id: string) => Ending) | undefined
+  readonly #batches: string[] = []
+  #rule: Rule | undefined
   #end: string | undefined
 
-  constructor(args: readonly string[], onStart: (id: string) => void) {
-    this.#child = spawn('sh', args)
+  constructor(args: readonly string[], env: NodeJS.ProcessEnv, onStart: (id: string) => void) {
+    this.#child = spawn('sh', args, { env: { ...process.env, ...env } })
     const kill = (): void => this.signal('SIGKILL')
     process.once('exit', kill)
     this.#child.once('exit', () => process.off('exit', kill))
@@ -33,12 +39,14 @@ export class GroupWorker {
       const [event, id = '', detail = ''] = line.split(' ')
       if (event === 'lost') this.lost.push(id)
       else if (event === 'output') this.#outputs.push(detail)
+      else if (event === 'warning') this.warnings.push(line.slice('warning '.length))
+      else if (event === 'batch') this.#batches.push(line.slice('batch '.length))
       else if (event === 'end') this.#end = id
       else if (event === 'start') {
         onStart(id)
         this.started.push(`${id} ${detail}`)
         this.running.add(id)
-        if (this.#rule !== undefined) this.finish(id, this.#rule(id))
+        this.#applyRule(id)
       }
     })
   }
@@ -55,20 +63,34 @@ export class GroupWorker {
     return within(PATIENCE_MS, () => assert.ok(this.lost.includes(id), `The loss of ${id} was not reported.`))
   }
 
-  finish(id: string, ending: Ending = 'return'): void {
+  warns(pattern: RegExp): Promise<void> {
+    return within(PATIENCE_MS, () => assert.ok(this.warnings.some((each) => pattern.test(each)), `No warning matches ${pattern}.`))
+  }
+
+  /** Returns its records with their attempts, as in `0@17:1 0@18:1`. */
+  nextBatch(): Promise<string> {
+    return within(PATIENCE_MS, () => this.#batches.shift() ?? assert.fail('No batch came.'))
+  }
+
+  tell(id: string, command: Command): void {
+    const [verb, ...rest] = command.split(' ')
+    this.#send([verb, id, ...rest].join(' '))
+  }
+
+  finish(id: string, ending: Command = 'return'): void {
     assert.ok(this.running.delete(id), `No handler has ${id}.`)
-    this.#send(`${ending} ${id}`)
+    this.tell(id, ending)
   }
 
   /** Finishes the running records and all later ones. */
-  finishAll(rule: (id: string) => Ending = () => 'return'): void {
+  finishAll(rule: Rule = () => 'return'): void {
     this.#rule = rule
-    for (const id of this.running) this.finish(id, rule(id))
+    for (const id of this.running) this.#applyRule(id)
   }
 
   /** Returns 'stored', 'duplicate' or 'refused'. */
   produce(id: string): Promise<string> {
-    this.#send(`produce ${id}`)
+    this.tell(id, 'produce')
     return within(PATIENCE_MS, () => this.#outputs.shift() ?? assert.fail(`The produce from ${id} did not end.`))
   }
 
@@ -84,6 +106,11 @@ export class GroupWorker {
 
   signal(signal: NodeJS.Signals): void {
     this.#child.kill(signal)
+  }
+
+  #applyRule(id: string): void {
+    const ending = this.#rule?.(id)
+    if (ending !== undefined) this.finish(id, ending)
   }
 
   #send(line: string): void {

@@ -1,29 +1,166 @@
 import type { Reachability } from '../reachability.ts'
-import { Consumer } from './consumer.ts'
-import type { GroupRecord } from './lease.ts'
+import { Consumer, type Job } from './consumer.ts'
+import { PermanentFailure, reasonFor } from './failure.ts'
+import { failed, GIVEN_BACK, type GroupRecord } from './lease.ts'
 import type { GroupOptions, LinkOptions } from './link.ts'
+import type { Intake } from './mode.ts'
 
 export interface ConsumeOptions extends GroupOptions {
   /**
-   * With 'manual', call `done`, `fail` or `release` on every record before the loop ends, even if its lease is lost. In ordered
-   * mode, its partition waits until then.
+   * With 'manual', call `done`, `fail` or `release` on every record before the loop ends. The loop gets further records
+   * meanwhile, up to 5,000. In ordered mode, a record only counts as done once all before it in its partition are.
    */
   readonly ack?: 'auto' | 'manual' | undefined
 }
 
-export interface WorkOptions extends GroupOptions {
+export interface WorkOptions<Input = GroupRecord> extends GroupOptions {
   /** The most handlers that run at once, up to 1,000. In ordered mode, at most one runs per partition. Default: 1. */
   readonly concurrency?: number | undefined
-  /** Receives what a handler throws. If it throws too, the worker stops with that error. Default: a warning. */
-  readonly onError?: ((error: unknown, record: GroupRecord) => void) | undefined
+  /** Receives what a handler throws, unless it was aborted. If it throws too, the worker stops with that error. Default: a warning. */
+  readonly onError?: ((error: unknown, input: Input) => void) | undefined
 }
 
-export type Handler = (record: GroupRecord) => unknown
+export interface ConsumeBatchesOptions extends GroupOptions {
+  /** The most records in a batch, up to 1,000. Default: 100. */
+  readonly limit?: number | undefined
+  /** How long a record waits for its batch to fill, up to a minute. Default: 100. */
+  readonly waitMs?: number | undefined
+}
 
-const CONCURRENCY_MAX = 1_000
-const GROUP_OPTIONS = ['group', 'mode', 'from', 'member', 'signal', 'onOpen'] as const
+/** At least one record. In ordered mode, they are consecutive records of one partition. */
+export type GroupBatch = readonly GroupRecord[]
+export type WorkBatchOptions = WorkOptions<GroupBatch> & ConsumeBatchesOptions
+export type Handler<Input = GroupRecord> = (input: Input) => unknown
+
+const GROUP_OPTIONS = ['group', 'mode', 'from', 'member', 'signal', 'stopTimeoutMs', 'onOpen'] as const
+const WORK_OPTIONS = [...GROUP_OPTIONS, 'concurrency', 'onError'] as const
+const BATCH_OPTIONS = ['limit', 'waitMs'] as const
 /** The client adds these itself. */
 const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket', 'access'])
+const SINGLE: Intake = { limit: 1, waitMs: 0, isManual: false }
+
+const recordOf = ({ records }: Job): GroupRecord => records[0] as GroupRecord
+const batchOf = ({ records }: Job): GroupBatch => records
+
+export function consume(options: ConsumeOptions & LinkOptions, reachability: Reachability): AsyncGenerator<GroupRecord, void, void> {
+  return loop(options, reachability, recordOf, () => {
+    checkOptions(options, [...GROUP_OPTIONS, 'ack'])
+    return { ...SINGLE, isManual: options.ack === 'manual' }
+  })
+}
+
+export function consumeBatches(
+  options: ConsumeBatchesOptions & LinkOptions,
+  reachability: Reachability,
+): AsyncGenerator<GroupBatch, void, void> {
+  return loop(options, reachability, batchOf, () => {
+    checkOptions(options, [...GROUP_OPTIONS, ...BATCH_OPTIONS])
+    return batchIntake(options)
+  })
+}
+
+export async function work(options: WorkOptions & LinkOptions, reachability: Reachability, handler: Handler): Promise<void> {
+  checkOptions(options, WORK_OPTIONS)
+  await pool(options, reachability, recordOf, SINGLE, handler)
+}
+
+export async function workBatch(
+  options: WorkBatchOptions & LinkOptions,
+  reachability: Reachability,
+  handler: Handler<GroupBatch>,
+): Promise<void> {
+  checkOptions(options, [...WORK_OPTIONS, ...BATCH_OPTIONS])
+  await pool(options, reachability, batchOf, batchIntake(options), handler)
+}
+
+async function* loop<Input>(
+  options: LinkOptions,
+  reachability: Reachability,
+  inputOf: (job: Job) => Input,
+  checkedIntake: () => Intake,
+): AsyncGenerator<Input, void, void> {
+  const intake = checkedIntake()
+  let waiting: ((job: Job | undefined) => void) | undefined
+  const wake = (job?: Job): void => {
+    waiting?.(job)
+    waiting = undefined
+  }
+  const handlers = { ...intake, idleCount: () => (waiting === undefined ? 0 : 1), start: wake, onStop: wake }
+  const consumer = new Consumer(options, reachability, handlers)
+  try {
+    while (!consumer.isStopping) {
+      const job = await new Promise<Job | undefined>((resolve) => {
+        waiting = resolve
+        consumer.advance()
+      })
+      if (job === undefined) break
+      yield inputOf(job)
+      if (intake.isManual) continue
+      consumer.complete(job)
+      consumer.finish(job)
+    }
+    // Without a deadline, a loop that collects records would wait here for acks that it can no longer send.
+    if (options.stopTimeoutMs !== undefined) await consumer.ended
+  } finally {
+    // A record that makes its loop throw must count as an attempt, or it would never be parked.
+    const isBlameless = intake.isManual && consumer.isStopping
+    const reason = 'The loop ended with an error or a break before the record was done.'
+    consumer.abandon(isBlameless ? GIVEN_BACK : failed({ delayMs: 0, reason }), 'the loop has ended')
+    await throwIfFailed(consumer)
+  }
+}
+
+async function pool<Input>(
+  options: WorkOptions<Input> & LinkOptions,
+  reachability: Reachability,
+  inputOf: (job: Job) => Input,
+  intake: Intake,
+  handler: Handler<Input>,
+): Promise<void> {
+  if (typeof handler !== 'function') throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
+  const { concurrency = 1, onError } = options
+  checkRange('concurrency', concurrency, 1, 1_000)
+  const onThrown = (job: Job, error: unknown): void => {
+    const running = job.leases.filter(({ isRunning }) => isRunning)
+    if (running.length === 0 && job.leases.some(({ isAborted }) => isAborted)) return
+    // An error does not tell which record of a batch it is about.
+    const park = error instanceof PermanentFailure && running.length === 1
+    const reason = reasonFor(error)
+    consumer.settle(running, failed({ reason, park }))
+    if (onError !== undefined) onError(error, inputOf(job))
+    else consumer.warnings.failed(running.length > 0 ? running : job.leases, reason, park)
+  }
+  const run = async (job: Job): Promise<void> => {
+    try {
+      await handler(inputOf(job))
+      consumer.complete(job)
+    } catch (thrown) {
+      try {
+        onThrown(job, thrown)
+      } catch (error) {
+        consumer.stop({ error })
+      }
+    }
+    consumer.finish(job)
+  }
+  const consumer: Consumer = new Consumer(options, reachability, {
+    ...intake,
+    idleCount: (runningCount) => concurrency - runningCount,
+    start: (job) => void run(job),
+  })
+  await throwIfFailed(consumer)
+}
+
+async function throwIfFailed(consumer: Consumer): Promise<void> {
+  const failure = await consumer.ended
+  if (failure !== undefined) throw failure.error
+}
+
+function batchIntake({ limit = 100, waitMs = 100 }: ConsumeBatchesOptions): Intake {
+  checkRange('limit', limit, 1, 1_000)
+  checkRange('waitMs', waitMs, 0, 60_000)
+  return { limit, waitMs, isManual: false }
+}
 
 /** In plain JavaScript, no compiler catches a misspelled option. */
 function checkOptions<Options extends GroupOptions>(options: Options, known: readonly (keyof Options & string)[]): void {
@@ -31,57 +168,12 @@ function checkOptions<Options extends GroupOptions>(options: Options, known: rea
   if (unknown !== undefined)
     throw new TypeError(
       `Unknown option '${unknown}'. The options are: ${known.join(', ')}. ` +
-        'To change a setting of the group, such as leaseMs, use `synod group set`.',
+        'To change a setting of the group, such as leaseMs or timeoutMs, use `synod group set`.',
     )
   if (typeof options.group !== 'string') throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
+  checkRange('stopTimeoutMs', options.stopTimeoutMs ?? 0, 0, 86_400_000)
 }
 
-export async function* consume(
-  options: ConsumeOptions & LinkOptions,
-  reachability: Reachability,
-): AsyncGenerator<GroupRecord, void, void> {
-  checkOptions(options, [...GROUP_OPTIONS, 'ack'])
-  const consumer = new Consumer(options, reachability)
-  try {
-    for (;;) {
-      const lease = await consumer.next()
-      if (lease === undefined) return
-      if (options.ack === 'manual') lease.afterSettle = () => consumer.finish(lease)
-      yield lease.record
-      if (options.ack === 'manual') continue
-      lease.complete()
-      consumer.finish(lease)
-    }
-  } finally {
-    await consumer.close()
-  }
-}
-
-export async function work(options: WorkOptions & LinkOptions, reachability: Reachability, handler: Handler): Promise<void> {
-  checkOptions(options, [...GROUP_OPTIONS, 'concurrency', 'onError'])
-  if (typeof handler !== 'function') throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
-  const { concurrency = 1, onError } = options
-  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX)
-    throw new RangeError(`The concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}.`)
-  const consumer = new Consumer(options, reachability)
-  const run = async (): Promise<void> => {
-    for (let lease = await consumer.next(); lease !== undefined; lease = await consumer.next()) {
-      const { id, record } = lease
-      try {
-        await handler(record)
-        lease.complete()
-      } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error)
-        record.fail({ reason })
-        if (onError !== undefined) onError(error, record)
-        else reachability.warn(`Record ${id} of '${record.topic}' failed on attempt ${record.attempt}: ${reason}`)
-      } finally {
-        consumer.finish(lease)
-      }
-    }
-  }
-  const runs = Array.from({ length: concurrency }, () => run().finally(consumer.stop))
-  await Promise.allSettled(runs)
-  await consumer.close()
-  await Promise.all(runs)
+function checkRange(name: string, value: number, min: number, max: number): void {
+  if (!Number.isInteger(value) || value < min || value > max) throw new RangeError(`The ${name} must be a whole number from ${min} to ${max}.`)
 }

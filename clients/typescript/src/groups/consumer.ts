@@ -1,143 +1,273 @@
 import type { ServerFrame } from '../frames.ts'
 import type { Reachability } from '../reachability.ts'
-import { SID } from '../socket.ts'
-import type { Lease } from './lease.ts'
+import { DONE, failed, GIVEN_BACK, type GroupRecord, type Lease, type LeaseLost, type Outcome } from './lease.ts'
 import { Link, type LinkOptions } from './link.ts'
-import type { Mode, Send } from './mode.ts'
+import type { Intake, Mode } from './mode.ts'
 import { OrderedMode } from './ordered.ts'
 import { QueueMode } from './queue.ts'
+import { Warnings } from './warnings.ts'
 
 const TICK_MS = 200
 /** How long the last acks may take. This covers a failover. */
 const CLOSE_MS = 10_000
+/** A failover takes less, and stays quiet. */
+const OUTAGE_MS = 5_000
+/** Bounds the memory of a loop with manual acks. A broker has the same bound for a queue. */
+const JOBS_MAX = 5_000
 
-/** Hands the records of a group to any number of handlers. Each calls `next` and `finish` in turn. */
+/** What one handler works on: a record or a batch. */
+export interface Job {
+  readonly leases: readonly Lease[]
+  readonly records: readonly GroupRecord[]
+  /** The time limit counts from here. */
+  readonly sinceMs: number
+}
+
+/** The application's side of a consumer. */
+export interface Handlers extends Intake {
+  /** How many more jobs they can take while this many run. */
+  idleCount(runningCount: number): number
+  /** Must not throw. Unless acks are manual, `Consumer.finish` must follow. */
+  start(job: Job): void
+  /** No more jobs follow. */
+  onStop?(): void
+}
+
+/** Hands the records of a group to handlers, and keeps the time: extensions, time limits and the end. */
 export class Consumer {
+  readonly warnings: Warnings
+  /** Resolves when the consumer has stopped and left the group, with the error that stopped it, if one did. */
+  readonly ended: Promise<{ readonly error: unknown } | undefined>
   readonly #options: LinkOptions
-  readonly #warn: (message: string) => void
+  readonly #handlers: Handlers
   readonly #link: Link
   readonly #timer: ReturnType<typeof setInterval>
-  readonly #idle: ((lease: Lease | undefined) => void)[] = []
-  readonly #running = new Set<Lease>()
+  /** By their first lease. */
+  readonly #running = new Map<Lease, Job>()
+  #resolveEnded: (() => void) | undefined
   /** Known once the broker has answered. */
   #mode: Mode | undefined
+  /** When the event loop last ran a timer or read a frame. */
+  #listenedAtMs = performance.now()
   #tickedAtMs = performance.now()
-  #isStopping = false
-  #error: Error | undefined
-  #closing: { readonly resolve: (isConfirmed: boolean) => void; readonly untilMs: number } | undefined
-  #hasUnsubscribed = false
+  #stalledAtMs = 0
+  #stoppedAtMs: number | undefined
+  #closeByMs = Infinity
+  #failure: { readonly error: unknown } | undefined
+  #isAdvancing = false
+  #hasWarnedOfOutage = false
+  #hasWarnedOfAcks = false
 
-  constructor(options: LinkOptions, reachability: Reachability) {
+  constructor(options: LinkOptions, reachability: Reachability, handlers: Handlers) {
     this.#options = options
-    this.#warn = reachability.warn
+    this.#handlers = handlers
+    this.warnings = new Warnings(reachability.warn, options)
+    this.ended = new Promise((resolve) => (this.#resolveEnded = () => resolve(this.#failure)))
     this.#link = new Link(options, reachability, {
-      onFrame: (frame) => this.#receive(frame),
-      onDisconnected: (safeUntilMs) => {
-        this.#hasUnsubscribed = false
-        this.#mode?.onDisconnected(safeUntilMs)
-      },
+      onFrame: (frame, isCurrentAgain) => this.#receive(frame, isCurrentAgain),
+      onDisconnected: () => this.#mode?.onDisconnected(performance.now()),
       onFailed: (error) => this.#fail(error),
     })
-    this.#timer = setInterval(() => this.#tick(), TICK_MS)
-    this.#isStopping = options.signal?.aborted === true
-    options.signal?.addEventListener('abort', this.stop)
+    // The same timer ends the wait for a batch.
+    const tickMs = handlers.waitMs === 0 ? TICK_MS : Math.min(Math.max(handlers.waitMs / 2, 20), TICK_MS)
+    this.#timer = setInterval(() => this.#onTimer(), tickMs)
+    options.signal?.addEventListener('abort', this.#onAbort)
+    if (options.signal?.aborted === true) this.stop()
   }
 
-  /** Waits for a record. Returns undefined once the consumer is stopping. */
-  next(): Promise<Lease | undefined> {
-    return new Promise((resolve) => {
-      this.#idle.push(resolve)
-      this.#advance()
-    })
+  get isStopping(): boolean {
+    return this.#stoppedAtMs !== undefined
   }
 
-  finish(lease: Lease): void {
-    this.#running.delete(lease)
-    this.#mode?.finish(lease)
-    this.#advance()
+  /** The automatic ack. A handler that was aborted may have returned early, so its return proves nothing. */
+  complete(job: Job): void {
+    for (const lease of job.leases) if (lease.isRunning) lease.checkOutputs()
+    this.settle(job.leases, DONE)
   }
 
-  /** Hands out no more records. The leases of running ones are still extended. */
-  readonly stop = (): void => {
-    this.#isStopping = true
-    this.#advance()
+  /** Gives this outcome to the leases that have none. */
+  settle(leases: readonly Lease[], outcome: Outcome): void {
+    this.#pulse()
+    const settled = leases.filter((lease) => lease.isRunning && lease.settle(outcome))
+    if (settled.length > 0) this.#mode?.report(settled, performance.now())
   }
 
-  /** Waits until the acks are durable, and leaves the group. Throws the error that stopped the consumer, if one did. */
-  async close(): Promise<void> {
-    this.#loseAll('the consumer was closed')
-    if (this.#mode !== undefined && this.#error === undefined) {
-      const isConfirmed = await new Promise<boolean>((resolve) => {
-        this.#closing = { resolve, untilMs: performance.now() + CLOSE_MS }
-        this.stop()
-      })
-      if (!isConfirmed)
-        this.#warn(`No broker confirmed the last acks of group '${this.#options.group}'. Some records may be delivered again.`)
+  finish(job: Job): void {
+    if (this.#running.delete(job.leases[0] as Lease)) this.#mode?.finish(job.leases)
+    this.advance()
+  }
+
+  /** Starts no more jobs. The running ones keep their leases. `ended` then has the failure, if one is given. */
+  stop(failure?: { readonly error: unknown }): void {
+    this.#failure ??= failure
+    this.#stoppedAtMs ??= performance.now()
+    this.#link.drain()
+    this.#handlers.onStop?.()
+    this.advance()
+  }
+
+  /** Stops without waiting for the running jobs. Their records get this outcome. */
+  abandon(outcome: Outcome, why: string): void {
+    this.stop()
+    for (const job of this.#running.values()) this.#cut(job, outcome, why, 'stop')
+  }
+
+  /** Starts jobs for idle handlers, or takes the next step towards the end. */
+  readonly advance = (): void => {
+    // A handler that was started from here can call back at once.
+    if (this.#isAdvancing) return
+    this.#isAdvancing = true
+    try {
+      while (!this.isStopping && this.#startNext());
+      if (this.isStopping) this.#windDown()
+    } finally {
+      this.#isAdvancing = false
     }
-    clearInterval(this.#timer)
-    this.#options.signal?.removeEventListener('abort', this.stop)
-    this.#link.close()
-    if (this.#error !== undefined) throw this.#error
   }
 
-  #receive(frame: ServerFrame): void {
-    if (frame.type === 'subscribed') {
-      const send: Send = (each) => {
-        if (!this.#hasUnsubscribed) this.#link.send(each)
-      }
-      this.#mode ??= frame.mode === 'queue' ? new QueueMode(send) : new OrderedMode(send)
-    } else if (frame.type === 'end') this.#closing?.resolve(true)
-    else if (frame.type === 'reset')
-      this.#warn(`${frame.lost} records of '${this.#options.topic}' were trimmed before group '${this.#options.group}' read them.`)
-    this.#mode?.onFrame(frame, performance.now())
+  readonly #onAbort = (): void => this.stop()
+
+  readonly #report = (leases: readonly Lease[]): void => {
+    this.#mode?.report(leases, performance.now())
+    const job = this.#handlers.isManual ? this.#running.get(leases[0] as Lease) : undefined
+    if (job !== undefined) this.finish(job)
+  }
+
+  #startNext(): boolean {
+    const mode = this.#mode
+    const idleCount = this.#handlers.idleCount(this.#running.size)
+    if (mode === undefined || idleCount <= 0 || this.#running.size >= JOBS_MAX) return false
+    const nowMs = this.#pulse()
+    // Handlers that never wait for I/O must let the broker's frames in.
+    if (!this.#link.isCurrent || nowMs - this.#listenedAtMs > 2 * TICK_MS || this.isStopping) return false
+    const leases = mode.take(nowMs - Math.min(this.#handlers.waitMs, this.#link.timeoutMs / 2))
+    if (leases === undefined) {
+      this.#link.request(mode.creditFor(idleCount))
+      return false
+    }
+    const first = leases[0] as Lease
+    const records = leases.map((lease) => lease.begin(this.#link.topicId, this.#report))
+    // The broker counts the time limit of a queue from its delivery.
+    const job = { leases, records, sinceMs: first.delivery === undefined ? nowMs : first.receivedAtMs }
+    this.#running.set(first, job)
+    this.#handlers.start(job)
+    return true
+  }
+
+  #receive(frame: ServerFrame, isCurrentAgain: boolean): void {
+    if (frame.type === 'subscribed') this.#mode ??= new (frame.mode === 'queue' ? QueueMode : OrderedMode)(this.#link, this.warnings, this.#handlers)
+    else if (frame.type === 'end') return this.#end()
+    else if (frame.type === 'reset') this.warnings.trimmed(frame.lost)
+    this.#listenedAtMs = this.#pulse()
+    this.#mode?.onFrame(frame, this.#listenedAtMs)
+    if (isCurrentAgain) this.#mode?.onCurrent(this.#listenedAtMs)
     // Browsers slow down the timers of hidden pages, but not their sockets.
-    if (this.#isTickOverdue()) this.#tick()
-    else this.#advance()
+    if (frame.type === 'heartbeat') this.#checkDeadlines(this.#listenedAtMs)
+    // A handler that blocks must not run before the other frames of this read, whose leases need extensions too.
+    queueMicrotask(this.advance)
   }
 
-  #tick(): void {
-    this.#link.dropIfSilent()
-    this.#tickedAtMs = performance.now()
-    this.#mode?.tick(this.#tickedAtMs)
-    if (this.#closing !== undefined && this.#tickedAtMs >= this.#closing.untilMs) this.#closing.resolve(false)
-    this.#advance()
+  #onTimer(): void {
+    const nowMs = performance.now()
+    this.#link.dropIfSilent(nowMs, Math.max(0, nowMs - this.#listenedAtMs - TICK_MS))
+    this.#listenedAtMs = nowMs
+    this.#tick(nowMs)
+    this.#checkDeadlines(nowMs)
+    this.advance()
   }
 
-  #advance(): void {
-    if (this.#isStopping) return this.#windDown()
-    // After a freeze the leases may be over. Handlers that never wait for I/O must also let the heartbeats in.
-    if (this.#mode === undefined || this.#isTickOverdue()) return
-    while (this.#idle.length > 0) {
-      const lease = this.#mode.take()
-      if (lease === undefined) return this.#link.request(this.#mode.creditFor(this.#idle.length))
-      this.#running.add(lease)
-      this.#idle.shift()?.(lease)
+  /** Called whenever a handler starts or ends, because many short blocks in a row keep the timer from running. */
+  #pulse(): number {
+    const nowMs = performance.now()
+    if (nowMs - this.#tickedAtMs >= TICK_MS) this.#tick(nowMs)
+    return nowMs
+  }
+
+  /** Keeps the leases alive. */
+  #tick(nowMs: number): void {
+    const stillMs = nowMs - this.#tickedAtMs
+    this.#tickedAtMs = nowMs
+    if (this.#mode === undefined) return
+    if (stillMs >= this.#link.leaseMs / 3) {
+      this.warnings.stalled(this.#leases().filter(({ isAborted }) => !isAborted), stillMs, this.#link.leaseMs)
+      this.#link.doubt()
+      this.#stalledAtMs = nowMs
+    }
+    if (this.#running.size > 0) this.#link.showLife(nowMs)
+    this.#mode.tick(nowMs)
+  }
+
+  #checkDeadlines(nowMs: number): void {
+    const { timeoutMs } = this.#link
+    const { stopTimeoutMs = Infinity } = this.#options
+    for (const job of this.#running.values()) {
+      if (nowMs >= job.sinceMs + timeoutMs) this.#timeOut(job, timeoutMs)
+      else if (this.#handlers.isManual && !job.leases.some(({ isRunning }) => isRunning)) this.finish(job)
+    }
+    if (nowMs >= (this.#stoppedAtMs ?? Infinity) + stopTimeoutMs && this.#running.size > 0) {
+      const running = this.#leases().filter(({ isRunning }) => isRunning)
+      if (running.length > 0) this.warnings.stopped(running, stopTimeoutMs)
+      this.abandon(GIVEN_BACK, 'the consumer is stopping')
+    }
+    if (nowMs >= this.#closeByMs) {
+      this.warnings.unconfirmed()
+      return this.#end()
+    }
+    this.#warnOfWaits(nowMs)
+  }
+
+  #warnOfWaits(nowMs: number): void {
+    const oldest = this.#running.values().next().value
+    const silentSinceMs = Math.max(this.#link.silentSinceMs ?? this.#mode?.waitingSinceMs ?? nowMs, this.#stalledAtMs)
+    const isOutage = nowMs - silentSinceMs >= OUTAGE_MS && !this.#link.isClosed
+    if (isOutage && !this.#hasWarnedOfOutage && oldest !== undefined) this.warnings.outage(this.#leases())
+    this.#hasWarnedOfOutage = isOutage && (this.#hasWarnedOfOutage || oldest !== undefined)
+    const isWaiting = this.#handlers.isManual && this.#handlers.idleCount(this.#running.size) > 0
+    if (isWaiting && !this.#hasWarnedOfAcks && oldest !== undefined && nowMs - oldest.sinceMs >= this.#link.leaseMs) {
+      this.#hasWarnedOfAcks = true
+      this.warnings.unacknowledged(this.#leases())
     }
   }
 
+  #timeOut(job: Job, timeoutMs: number): void {
+    const reason = `The handler exceeded the time limit of the group (timeoutMs: ${timeoutMs}).`
+    const running = job.leases.filter(({ isRunning }) => isRunning)
+    if (running.length > 0) this.warnings.failed(running, reason, false)
+    this.#cut(job, failed({ reason }), 'its time limit has passed', 'timeout')
+  }
+
+  /** Ends a job, whether or not its handler reacts. */
+  #cut(job: Job, outcome: Outcome, why: string, kind: LeaseLost['kind']): void {
+    const running = job.leases.filter(({ isRunning }) => isRunning)
+    this.settle(running, outcome)
+    for (const lease of running) lease.abort(why, kind)
+    this.finish(job)
+  }
+
+  /** Waits for the handlers, then until the acks are durable, and leaves the group. */
   #windDown(): void {
-    for (const resolve of this.#idle.splice(0)) resolve(undefined)
-    this.#mode?.releaseIdle()
-    if (this.#closing === undefined || this.#hasUnsubscribed) return
-    if (!this.#link.isSubscribed || this.#mode?.isFlushed !== true) return
-    this.#hasUnsubscribed = true
-    // A record that made its loop throw must count as an attempt, or it would never be parked.
-    const hasAbandoned = [...this.#running].some(({ isSettled }) => !isSettled)
-    this.#link.send({ type: 'unsubscribe', id: 'end', sid: SID, rest: hasAbandoned ? undefined : 'released' })
+    const nowMs = performance.now()
+    this.#mode?.releaseIdle(nowMs)
+    if (this.#running.size > 0) return
+    if (this.#mode === undefined || this.#link.isClosed) return this.#end()
+    this.#closeByMs = Math.min(this.#closeByMs, nowMs + CLOSE_MS)
+    if (this.#link.isCurrent && this.#mode.isFlushed) this.#link.leave()
   }
 
   #fail(error: Error): void {
-    this.#error = error
-    this.stop()
-    this.#loseAll('the subscription failed')
-    this.#closing?.resolve(false)
+    this.#link.close()
+    for (const lease of this.#leases()) if (lease.isRunning) lease.abort('the subscription failed')
+    this.stop({ error })
   }
 
-  #loseAll(why: string): void {
-    for (const lease of this.#running) lease.lose(why)
+  #end(): void {
+    clearInterval(this.#timer)
+    this.#options.signal?.removeEventListener('abort', this.#onAbort)
+    this.#link.close()
+    this.#resolveEnded?.()
   }
 
-  #isTickOverdue(): boolean {
-    return performance.now() - this.#tickedAtMs > 2 * TICK_MS
+  #leases(): Lease[] {
+    return [...this.#running.values()].flatMap(({ leases }) => leases)
   }
 }

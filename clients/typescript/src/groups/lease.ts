@@ -1,113 +1,170 @@
 import type { Failure, RecordsFrame } from '../frames.ts'
 import type { SynodRecord } from '../records.ts'
+import { failureWithinBounds, delayWithinBounds } from './failure.ts'
 
 /** A record that a consumer group has leased to this process. Only the first of `done`, `fail` and `release` counts. */
 export interface GroupRecord extends SynodRecord {
+  /** Changes if the topic is deleted and created again, and its offsets begin at 0 again. */
+  readonly topicId: string
   /** Starts at 1. */
   readonly attempt: number
   /** Identifies the group and the partition. A seek changes it. */
   readonly source: string
   /** In ordered mode, grows with each new owner of the partition. Another system can use it to reject a former owner. */
   readonly fence: number | undefined
-  /** Aborts with LeaseLost when another worker may get the record. From then on, only an explicit `done` acknowledges it. */
+  /** Aborts with LeaseLost when the work on this record should stop. From then on, the handler's return does not acknowledge it. */
   readonly signal: AbortSignal
   /** The value exactly as it is stored, or undefined for a tombstone. */
   rawValue(): Uint8Array | undefined
   /** Acknowledges the record in the background. Throws if a produce `from` this record is still running. */
   done(): void
-  /** Counts the attempt. The record is delivered again, or parked after the group's `attemptsMax`. */
+  /** Counts the attempt. The record is delivered again, or parked after the group's `attemptsMax` or with `park`. */
   fail(failure?: Failure): void
-  /** Gives the record back without counting the attempt. It is delivered again at once. */
-  release(): void
+  /** Gives the record back without counting the attempt. It is delivered again after `delayMs`: by default 1 s, at most 12 hours. */
+  release(options?: { readonly delayMs?: number | undefined }): void
 }
 
 /** The reason of `GroupRecord.signal`. */
 export class LeaseLost extends Error {
   override readonly name = 'LeaseLost'
+  /** `timeout`: the group's `timeoutMs` has passed. `stop`: the consumer is stopping. `lost`: any other cause. */
+  readonly kind: 'lost' | 'timeout' | 'stop'
+
+  constructor(message: string, kind: LeaseLost['kind']) {
+    super(message)
+    this.kind = kind
+  }
 }
 
-export type Outcome = 'done' | 'released' | Failure
+export type Outcome =
+  | { readonly type: 'done' }
+  | { readonly type: 'failed'; readonly failure: Failure }
+  | { readonly type: 'released'; readonly delayMs: number | undefined }
 
-/** A record that has arrived, before it is handed to the application. */
-export interface Received {
-  readonly fields: SynodRecord & Pick<GroupRecord, 'attempt' | 'source' | 'fence'>
-  readonly value: Uint8Array | undefined
-  readonly sizeBytes: number
+export const DONE: Outcome = { type: 'done' }
+/** For records that the library gives back by itself. */
+export const GIVEN_BACK: Outcome = { type: 'released', delayMs: 0 }
+
+export function failed(failure: Failure): Outcome {
+  return { type: 'failed', failure: failureWithinBounds(failure) }
 }
 
-export function receivedOf({ records, values, sizesBytes, source = '', fence }: RecordsFrame): Received[] {
-  return records.map((record, index) => ({
-    fields: { ...record, attempt: record.attempt ?? 1, source, fence },
-    value: values[index],
-    sizeBytes: sizesBytes[index] ?? 0,
-  }))
+/** In a queue: records that share one lease. */
+export interface Delivery {
+  readonly token: string
+  readonly unsettled: Set<Lease>
+  leaseMs: number
+  extendedAtMs: number
 }
 
-const DELAY_MS_MAX = 12 * 60 * 60 * 1_000
-const REASON_BYTES_MAX = 200
+/** Receives leases that have just got the same outcome. */
+export type Report = (leases: readonly Lease[]) => void
 
-const leases = new WeakMap<GroupRecord, Lease>()
+/** The part of a `GroupRecord` that is not data. A signal costs more than all the rest, so it is created on first use. */
+class RecordHandle {
+  readonly #lease: Lease
 
-/** One attempt at one record. */
+  static leaseOf(record: object): Lease {
+    if (#lease in record) return record.#lease
+    throw new TypeError('`from` must be a record from `consume` or `work`, and not a copy of it.')
+  }
+
+  constructor(lease: Lease) {
+    this.#lease = lease
+  }
+
+  get signal(): AbortSignal {
+    return this.#lease.signal
+  }
+}
+
+/** One attempt at one record, from its arrival on. */
 export class Lease {
-  readonly record: GroupRecord
   /** Such as `0@17`. */
   readonly id: string
+  readonly partition: number
+  readonly offset: number
+  readonly attempt: number
+  readonly source: string
+  readonly sizeBytes: number
+  readonly receivedAtMs: number
   /** The produces `from` this record, by topic. */
-  readonly outputs = new Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }>()
-  isSettled = false
-  isLost = false
-  /** Runs after the outcome has been reported. */
-  afterSettle: (() => void) | undefined
-  readonly #report: (outcome: Outcome) => void
-  readonly #abort = new AbortController()
+  outputs: Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }> | undefined
+  outcome: Outcome | undefined
+  isAborted = false
+  /** In ordered mode: an earlier record of the partition is not done. */
+  isBehind = false
+  delivery: Delivery | undefined
+  readonly #frame: RecordsFrame
+  readonly #index: number
+  #hasBegun = false
+  #abort: AbortController | undefined
 
   static of(record: GroupRecord): Lease {
-    const lease = leases.get(record)
-    if (lease === undefined) throw new TypeError('`from` must be a record from `consume` or `work`, and not a copy of it.')
-    return lease
+    return RecordHandle.leaseOf(record)
   }
 
-  constructor({ fields, value }: Received, report: (outcome: Outcome) => void) {
-    this.id = `${fields.partition}@${fields.offset}`
-    this.#report = report
-    this.record = {
-      ...fields,
-      signal: this.#abort.signal,
-      rawValue: () => value,
-      done: () => this.#settle('done'),
-      fail: (failure = {}) => this.#settle(withinBounds(failure)),
-      release: () => this.#settle('released'),
+  static allOf(frame: RecordsFrame, nowMs: number): Lease[] {
+    return frame.records.map((_, index) => new Lease(frame, index, nowMs))
+  }
+
+  private constructor(frame: RecordsFrame, index: number, nowMs: number) {
+    const { partition, offset, attempt = 1 } = frame.records[index] as RecordsFrame['records'][number]
+    this.id = `${partition}@${offset}`
+    this.partition = partition
+    this.offset = offset
+    this.attempt = attempt
+    this.source = frame.source ?? ''
+    this.sizeBytes = frame.sizesBytes[index] ?? 0
+    this.receivedAtMs = nowMs
+    this.#frame = frame
+    this.#index = index
+  }
+
+  /** The application has the record, and may still be working on it. */
+  get isRunning(): boolean {
+    return this.#hasBegun && this.outcome === undefined && !this.isAborted
+  }
+
+  get signal(): AbortSignal {
+    return (this.#abort ??= new AbortController()).signal
+  }
+
+  /** Creates what the application sees. */
+  begin(topicId: string, report: Report): GroupRecord {
+    const settle = (outcome: Outcome): void => {
+      if (this.settle(outcome)) report([this])
     }
-    leases.set(this.record, this)
+    this.#hasBegun = true
+    return Object.assign(new RecordHandle(this), this.#frame.records[this.#index] as SynodRecord, {
+      topicId,
+      attempt: this.attempt,
+      source: this.source,
+      fence: this.#frame.fence,
+      rawValue: () => this.#frame.values[this.#index],
+      done: () => settle(DONE),
+      fail: (failure = {}) => settle(failed(failure)),
+      release: ({ delayMs } = {}) => settle({ type: 'released', delayMs: delayWithinBounds(delayMs) }),
+    } satisfies Partial<GroupRecord>)
   }
 
-  /** The automatic ack. A handler that has lost its lease may have returned early, so its return proves nothing. */
-  complete(): void {
-    if (!this.isLost) this.#settle('done')
+  /** Returns whether the outcome counts. After an abort only `done` does, because the record is no longer ours to fail. */
+  settle(outcome: Outcome): boolean {
+    if (this.outcome !== undefined || (this.isAborted && outcome !== DONE)) return false
+    if (outcome === DONE) this.checkOutputs()
+    this.outcome = outcome
+    return true
   }
 
-  lose(why: string): void {
-    if (this.isSettled || this.isLost) return
-    this.isLost = true
-    this.#abort.abort(new LeaseLost(`The lease of record ${this.id} is lost: ${why}. Another worker may get the record.`))
-  }
-
-  #settle(outcome: Outcome): void {
-    if (this.isSettled) return
-    // The output could still fail, or be overtaken by that of the next record.
-    if (outcome === 'done' && [...this.outputs.values()].some(({ state }) => state === 'running'))
+  /** A running output could still fail, or be overtaken by that of the next record. */
+  checkOutputs(): void {
+    if (this.outputs !== undefined && [...this.outputs.values()].some(({ state }) => state === 'running'))
       throw new Error(`The output of record ${this.id} is not stored yet. Await \`produce\` before the record is done.`)
-    this.isSettled = true
-    if (outcome === 'done' || !this.isLost) this.#report(outcome)
-    this.afterSettle?.()
   }
-}
 
-/** An ack that the broker rejects would end the subscription. */
-function withinBounds({ delayMs, reason }: Failure): Failure {
-  return {
-    delayMs: delayMs === undefined ? undefined : Math.min(Math.max(Math.ceil(delayMs) || 0, 0), DELAY_MS_MAX),
-    reason: reason?.slice(0, new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX)).read),
+  abort(why: string, kind: LeaseLost['kind'] = 'lost'): void {
+    this.isAborted = true
+    this.#abort ??= new AbortController()
+    this.#abort.abort(new LeaseLost(`The lease of record ${this.id} has ended: ${why}. Another worker may get the record.`, kind))
   }
 }

@@ -1,5 +1,5 @@
 import { Connector, type ConnectorOptions } from '../connector.ts'
-import type { ClientFrame, GroupMode, ServerFrame } from '../frames.ts'
+import type { ClientFrame, GroupMode, GroupRequest, GroupTimes, ServerFrame } from '../frames.ts'
 import type { Reachability } from '../reachability.ts'
 import { GREETING_MS, SID, type FrameSocket, type SessionEnd } from '../socket.ts'
 
@@ -10,10 +10,12 @@ export interface GroupOptions {
   readonly mode?: GroupMode | undefined
   /** Where a new group begins: 'earliest' (the default), 'latest', '-10' or 'time:2026-01-31T12:00:00Z'. */
   readonly from?: string | undefined
-  /** In ordered mode, a process that restarts under the same name within a lease keeps its partitions. */
+  /** In ordered mode, a process that restarts under this name after a crash keeps its partitions. In a queue, it is only a label. */
   readonly member?: string | undefined
   /** Stops taking records. The records in progress are finished and acknowledged. */
   readonly signal?: AbortSignal | undefined
+  /** How long the records in progress may take after `signal`. Then they are aborted and released. Default: no limit. */
+  readonly stopTimeoutMs?: number | undefined
   /** Called whenever the consumer has joined the group, also after a reconnect. A queue has no `member`. */
   readonly onOpen?: ((url: string, mode: GroupMode, member: string | undefined) => void) | undefined
 }
@@ -21,9 +23,9 @@ export interface GroupOptions {
 export type LinkOptions = GroupOptions & ConnectorOptions
 
 export interface LinkListener {
-  onFrame(frame: ServerFrame): void
-  /** No other member can get this member's partitions before `safeUntilMs`. */
-  onDisconnected(safeUntilMs: number): void
+  /** `isCurrentAgain`: this frame has made the link current. */
+  onFrame(frame: ServerFrame, isCurrentAgain: boolean): void
+  onDisconnected(): void
   /** Reconnecting cannot help. */
   onFailed(error: Error): void
 }
@@ -37,16 +39,28 @@ const SILENCE_MS_MAX = 40_000
 /** The subscription to a group, across as many sockets and brokers as it takes. */
 export class Link {
   isSubscribed = false
+  leaseMs = 0
+  /** The time limit of the group. */
+  timeoutMs = Infinity
+  topicId = ''
+  /** Without a subscription: when the last one was last heard. */
+  silentSinceMs: number | undefined
   readonly #options: LinkOptions
   readonly #reachability: Reachability
   readonly #listener: LinkListener
   readonly #closed = new AbortController()
   readonly #connector: Connector
   #socket: FrameSocket | undefined
-  #mode: GroupMode | undefined
-  #member: string | undefined
-  #leaseMs = 0
+  /** With the id, a reconnect cannot create the group again. */
+  #group: GroupRequest
+  #isDraining = false
+  #hasLeft = false
   #heardAtMs = 0
+  /** How much of the time since then this process did not listen. */
+  #deafMs = 0
+  #pingedAtMs = 0
+  /** The pings and pongs of this socket. The frames before pong number `doubtedUntil` may be out of date. */
+  #pings = { sent: 0, answered: 0, doubtedUntil: 0 }
   /** Granted on this socket and not used yet. */
   #credit = { records: 0, bytes: 0 }
 
@@ -54,14 +68,23 @@ export class Link {
     this.#options = options
     this.#reachability = reachability
     this.#listener = listener
-    this.#mode = options.mode
-    this.#member = options.member
+    this.#group = { name: options.group, mode: options.mode, member: options.member }
     this.#connector = new Connector({ ...options, signal: this.#closed.signal }, reachability)
     this.#run().catch((error: Error) => listener.onFailed(error))
   }
 
+  /** Subscribed, and no frames from before a stall of this process wait in the socket. */
+  get isCurrent(): boolean {
+    return this.isSubscribed && this.#pings.answered >= this.#pings.doubtedUntil
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted
+  }
+
+  /** Drops the frame if there is no subscription. */
   send(frame: ClientFrame): void {
-    if (this.isSubscribed) this.#socket?.send(frame)
+    if (this.isSubscribed && !this.#hasLeft) this.#socket?.send(frame)
   }
 
   /** Tops up the broker's credit to this many records. */
@@ -74,13 +97,40 @@ export class Link {
     this.send({ type: 'credit', sid: SID, records, bytes })
   }
 
-  /** Reconnects if the broker has been silent for too long, and returns whether it has. */
-  dropIfSilent(): boolean {
+  /** For a busy process. The socket answers the broker's pings by itself, but only while the event loop reads it. */
+  showLife(nowMs: number): void {
+    if (nowMs - this.#pingedAtMs >= this.leaseMs / 6) this.#ping()
+  }
+
+  /** This process was blocked. The link is current again once the broker has answered a ping. */
+  doubt(): void {
+    this.#ping()
+    this.#pings.doubtedUntil = this.#pings.sent
+  }
+
+  /** Reconnects if the broker has been silent for too long. For the last `deafMs`, this process did not listen. */
+  dropIfSilent(nowMs: number, deafMs: number): void {
     const joinMs = this.#socket?.hasOpened === true ? JOIN_MS : GREETING_MS
-    const limitMs = this.isSubscribed ? Math.min(this.#leaseMs / 2, SILENCE_MS_MAX) : joinMs
-    const isSilent = performance.now() - this.#heardAtMs >= limitMs
-    if (isSilent) this.#socket?.drop()
-    return isSilent
+    const limitMs = this.isSubscribed ? Math.min(this.leaseMs / 2, SILENCE_MS_MAX) : joinMs
+    this.#deafMs += deafMs
+    if (nowMs - this.#heardAtMs - this.#deafMs >= limitMs) this.drop()
+  }
+
+  /** Reconnects, and keeps the leases. */
+  drop(): void {
+    this.#socket?.drop()
+  }
+
+  /** Asks for no more records, on this socket and all later ones. */
+  drain(): void {
+    if (!this.#isDraining) this.send({ type: 'drain', sid: SID })
+    this.#isDraining = true
+  }
+
+  /** The broker replies with `end` once all acks are durable. */
+  leave(): void {
+    this.send({ type: 'unsubscribe', id: 'end', sid: SID, rest: 'released' })
+    this.#hasLeft = true
   }
 
   close(): void {
@@ -89,7 +139,7 @@ export class Link {
   }
 
   async #run(): Promise<void> {
-    while (!this.#closed.signal.aborted) {
+    while (!this.isClosed) {
       const { url } = this.#connector
       const end = await this.#session()
       await this.#connector.recover(end)
@@ -98,46 +148,68 @@ export class Link {
   }
 
   #session(): Promise<SessionEnd> {
-    const { topic, group: name, from } = this.#options
-    const group = { name, mode: this.#mode, member: this.#member }
-    this.#heardAtMs = performance.now()
+    const { topic, from } = this.#options
+    this.#heard()
+    this.#hasLeft = false
+    this.#pings = { sent: 0, answered: 0, doubtedUntil: 0 }
     this.#credit = { records: 0, bytes: 0 }
     return new Promise((resolve) => {
       this.#socket = this.#connector.open({
-        onOpen: () => this.#socket?.send({ type: 'subscribe', id: SID, sid: SID, topic, group, from, credit: this.#credit }),
+        onOpen: () => this.#socket?.send({ type: 'subscribe', id: SID, sid: SID, topic, group: this.#group, from, credit: this.#credit }),
         onFrame: (frame) => this.#receive(frame),
         onEnd: (end) => {
           resolve(end)
           if (!this.isSubscribed) return
           this.isSubscribed = false
-          this.#listener.onDisconnected(this.#heardAtMs + this.#leaseMs / 2)
+          this.silentSinceMs = this.#heardAtMs + this.#deafMs
+          this.#listener.onDisconnected()
         },
       })
     })
   }
 
   #receive(frame: ServerFrame): void {
-    // If this process was frozen, the frames that have waited in the socket are out of date.
-    if (this.dropIfSilent()) return
-    this.#heardAtMs = performance.now()
-    if (frame.type === 'subscribed') this.#joined(frame)
-    else if (frame.type === 'heartbeat') this.#leaseMs = frame.subs[0]?.leaseMs ?? this.#leaseMs
+    const wasCurrent = this.isCurrent
+    this.#heard()
+    if (frame.type === 'subscribed') {
+      if (frame.mode === undefined) return this.#socket?.fail(new Error('This broker does not support consumer groups. Upgrade it.'))
+      this.#joined(frame, frame.mode)
+    } else if (frame.type === 'heartbeat' && frame.subs[0] !== undefined) this.#configure(frame.subs[0])
+    else if (frame.type === 'pong') this.#pings.answered++
     else if (frame.type === 'records') {
       this.#credit.records -= frame.records.length
       for (const sizeBytes of frame.sizesBytes) this.#credit.bytes -= sizeBytes
     }
-    this.#listener.onFrame(frame)
+    this.#listener.onFrame(frame, !wasCurrent && this.isCurrent)
   }
 
-  #joined({ mode, member, leaseMs }: Extract<ServerFrame, { type: 'subscribed' }>): void {
-    if (mode === undefined || leaseMs === undefined)
-      return this.#socket?.fail(new Error('This broker does not support consumer groups. Upgrade it.'))
+  #joined(frame: Extract<ServerFrame, { type: 'subscribed' }>, mode: GroupMode): void {
+    const { member = this.#group.member, groupId: id, topicId = '' } = frame
     this.isSubscribed = true
-    this.#mode = mode
-    this.#member = member
-    this.#leaseMs = leaseMs
+    this.silentSinceMs = undefined
+    this.topicId = topicId
+    this.#group = { name: this.#group.name, id, mode, member }
+    this.#configure(frame)
+    if (this.#isDraining) this.send({ type: 'drain', sid: SID })
     this.#connector.resetBackoff()
     this.#reachability.reached()
-    this.#options.onOpen?.(this.#connector.url, mode, member)
+    this.#options.onOpen?.(this.#connector.url, mode, mode === 'queue' ? undefined : member)
+  }
+
+  #configure({ leaseMs = this.leaseMs, timeoutMs = Infinity }: GroupTimes): void {
+    this.leaseMs = leaseMs
+    this.timeoutMs = timeoutMs
+  }
+
+  #heard(): void {
+    this.#heardAtMs = performance.now()
+    this.#deafMs = 0
+  }
+
+  #ping(): void {
+    if (!this.isSubscribed) return
+    this.#pingedAtMs = performance.now()
+    this.#pings.sent++
+    this.#socket?.send({ type: 'ping' })
   }
 }

@@ -1,24 +1,36 @@
-import type { ClientFrame, ServerFrame } from '../frames.ts'
+import type { ServerFrame } from '../frames.ts'
 import type { Lease } from './lease.ts'
-
-/** Drops the frame if the client is not subscribed. */
-export type Send = (frame: ClientFrame) => void
 
 /** The part of a consumer that differs between ordered and queue mode. It has no timers, and times are monotonic. */
 export interface Mode {
   onFrame(frame: ServerFrame, nowMs: number): void
-  /** No other member can get this member's partitions before `safeUntilMs`. */
-  onDisconnected(safeUntilMs: number): void
-  /** Extends and expires leases. */
+  onDisconnected(nowMs: number): void
+  /** The link is current again, after a reconnect or after this process was blocked. */
+  onCurrent(nowMs: number): void
+  /** Sends the extensions that are due. */
   tick(nowMs: number): void
-  /** The record credit that the broker should have while this many handlers are idle. */
+  /** The record credit that the broker should have while this many handlers are idle and `take` has nothing for them. */
   creditFor(idleCount: number): number
-  /** The next record that may be worked on. */
-  take(): Lease | undefined
-  /** The application has stopped working on a record from `take`. */
-  finish(lease: Lease): void
-  /** Gives back everything that is not being worked on. Called repeatedly while the consumer stops. */
-  releaseIdle(): void
+  /** The records for one handler: a full batch, or a smaller one whose first record arrived by `dueMs`. */
+  take(dueMs: number): readonly Lease[] | undefined
+  /** Sends the outcome that these leases have just got, now or after the reconnect. */
+  report(leases: readonly Lease[], nowMs: number): void
+  /** The handler of these records from `take` has ended. */
+  finish(leases: readonly Lease[]): void
+  /** Gives back the records that no handler has got. Called repeatedly while the consumer stops. */
+  releaseIdle(nowMs: number): void
   /** False while an outcome cannot be sent yet. */
   readonly isFlushed: boolean
+  /** When the oldest request without a reply was sent. */
+  readonly waitingSinceMs: number | undefined
+}
+
+/** How the application takes its records. */
+export interface Intake {
+  /** The most records that one handler gets. */
+  readonly limit: number
+  /** How long a record waits for its batch to fill. */
+  readonly waitMs: number
+  /** Records are handed out without waiting for the outcomes of earlier ones. */
+  readonly isManual: boolean
 }

@@ -14,8 +14,13 @@ export interface Output {
 export async function produceOnce(input: GroupRecord, output: Output): Promise<readonly Receipt[]> {
   const { topic } = output
   const request = output.describe()
-  const { id, isSettled, outputs } = Lease.of(input)
-  if (isSettled) throw new Error(`Record ${id} is already finished. Produce its output before it is done, failed or released.`)
+  const lease = Lease.of(input)
+  const { id } = lease
+  lease.outputs ??= new Map()
+  const { outputs } = lease
+  if (lease.outcome !== undefined) throw new Error(`Record ${id} is already finished. Produce its output before it is done, failed or released.`)
+  // The broker would drop the output of the earlier record, if that came later.
+  if (lease.isBehind) throw new Error(`Record ${id} cannot have an output yet. Call \`done\` on the earlier records of its partition first.`)
   // The broker would take a second output for a repeat of the first, and drop it.
   const earlier = outputs.get(topic)
   if (earlier !== undefined && (earlier.state !== 'failed' || earlier.request !== request))

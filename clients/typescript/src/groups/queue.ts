@@ -1,124 +1,202 @@
 import type { Ack, RecordsFrame, ServerFrame } from '../frames.ts'
 import { SID } from '../socket.ts'
-import { Lease, receivedOf, type Outcome } from './lease.ts'
-import type { Mode, Send } from './mode.ts'
+import { DONE, GIVEN_BACK, Lease, type Delivery, type Outcome } from './lease.ts'
+import type { Link } from './link.ts'
+import type { Intake, Mode } from './mode.ts'
+import type { Warnings } from './warnings.ts'
 
-/** Allows for clock drift and for the time that the records were in transit. */
-const USABLE_LEASE = 0.95
+const GONE = 'another worker has got it, its time limit has passed, or an operator has moved it'
 
-/** Records that share one lease. */
-interface Delivery {
-  readonly token: string
-  readonly unsettled: Set<Lease>
-  /** Infinity while an extension awaits its reply. */
-  extendAtMs: number
-  expiresAtMs: number
+/** An outcome, or without leases an extension. */
+interface Request {
+  readonly delivery: Delivery
+  leases: readonly Lease[]
+  readonly ack: Ack
+  readonly sentAtMs: number
 }
 
-/** Queue mode. Leases outlive a connection, because each ack names its delivery. */
+/** Queue mode. Leases outlive a connection, because each ack names its delivery. Only a broker can tell that one is lost. */
 export class QueueMode implements Mode {
   /** All outcomes are sent again as soon as there is a subscription. */
   readonly isFlushed = true
-  readonly #send: Send
-  readonly #ready: Lease[] = []
+  readonly #link: Link
+  readonly #warnings: Warnings
+  readonly #limit: number
+  #ready: Lease[] = []
+  /** The deliveries with unsettled records, by token. */
   readonly #deliveries = new Map<string, Delivery>()
-  /** Outcomes and extensions that await their `acked`, by request id. */
-  readonly #unconfirmed = new Map<string, Ack>()
-  readonly #extensions = new Map<string, { readonly delivery: Delivery; readonly sentAtMs: number }>()
+  /** The latest lease of each record, from its arrival until its handler ends. */
+  readonly #held = new Map<string, Lease>()
+  /** The requests that await their `acked`, by id. */
+  readonly #unconfirmed = new Map<number, Request>()
   #lastId = 0
+  /** Nothing starts until the requests up to this id are confirmed. */
+  #awaitedId = 0
 
-  constructor(send: Send) {
-    this.#send = send
+  constructor(link: Link, warnings: Warnings, { limit }: Intake) {
+    this.#link = link
+    this.#warnings = warnings
+    this.#limit = limit
+  }
+
+  get waitingSinceMs(): number | undefined {
+    return this.#unconfirmed.values().next().value?.sentAtMs
   }
 
   onFrame(frame: ServerFrame, nowMs: number): void {
     if (frame.type === 'records') this.#receive(frame, nowMs)
     else if (frame.type === 'acked') this.#confirm(frame)
     else if (frame.type === 'subscribed') {
-      for (const [id, ack] of this.#unconfirmed) this.#send({ type: 'ack', id, sid: SID, ...ack })
-      this.#extensions.clear()
-      for (const delivery of this.#deliveries.values()) this.#extend(delivery, nowMs)
+      for (const [id, { ack }] of this.#unconfirmed) {
+        if (ack.extend === true) this.#unconfirmed.delete(id)
+        else this.#send(id, ack)
+      }
     }
   }
 
   onDisconnected(): void {}
 
+  onCurrent(nowMs: number): void {
+    for (const delivery of this.#deliveries.values()) this.#extend(delivery, nowMs)
+    // Records that have waited may have used up much of their time limit.
+    this.releaseIdle(nowMs)
+    this.#awaitedId = this.#lastId
+  }
+
+  /** Does not wait for earlier replies, which a busy process may not have read yet. */
   tick(nowMs: number): void {
-    for (const delivery of this.#deliveries.values()) {
-      if (nowMs >= delivery.expiresAtMs)
-        for (const lease of delivery.unsettled) this.#lose(delivery, lease, 'it expired before a broker extended it')
-      else if (nowMs >= delivery.extendAtMs) this.#extend(delivery, nowMs)
-    }
+    if (!this.#link.isSubscribed) return
+    for (const delivery of this.#deliveries.values())
+      if (nowMs >= delivery.extendedAtMs + delivery.leaseMs / 3) this.#extend(delivery, nowMs)
   }
 
   /** No prefetch: a waiting record would be kept from other workers, and a crash would cost it an attempt. */
   creditFor(idleCount: number): number {
-    return idleCount
+    return this.#isInDoubt() ? 0 : Math.max(0, idleCount * this.#limit - this.#ready.length)
   }
 
-  take(): Lease | undefined {
-    while (this.#ready[0]?.isLost === true) this.#ready.shift()
-    return this.#ready.shift()
+  take(dueMs: number): readonly Lease[] | undefined {
+    const [first] = this.#ready
+    if (first === undefined || this.#isInDoubt()) return undefined
+    return this.#ready.length >= this.#limit || first.receivedAtMs <= dueMs ? this.#ready.splice(0, this.#limit) : undefined
   }
 
-  finish(): void {}
+  report(leases: readonly Lease[], nowMs: number): void {
+    // One ack for each run of records from the same delivery.
+    for (let from = 0, to = 1; from < leases.length; to++) {
+      const first = leases[from] as Lease
+      const delivery = first.delivery as Delivery
+      if (leases[to]?.delivery === delivery) continue
+      const run = leases.slice(from, to)
+      for (const lease of run) this.#detach(lease)
+      this.#request(delivery, run, ackOf(delivery.token, run, first.outcome as Outcome), nowMs)
+      from = to
+    }
+  }
 
-  releaseIdle(): void {
-    for (const lease of this.#ready.splice(0)) lease.record.release()
+  finish(leases: readonly Lease[]): void {
+    for (const lease of leases) if (this.#held.get(lease.id) === lease) this.#held.delete(lease.id)
+  }
+
+  releaseIdle(nowMs: number): void {
+    const idle = this.#ready.splice(0)
+    this.#settle(idle, GIVEN_BACK, nowMs)
+    this.finish(idle)
   }
 
   #receive(frame: RecordsFrame, nowMs: number): void {
     const { delivery: token = '', leaseMs = 0 } = frame
-    const delivery = this.#deliveries.get(token) ?? { token, unsettled: new Set(), ...deadlines(nowMs, leaseMs) }
-    this.#deliveries.set(token, delivery)
-    for (const received of receivedOf(frame)) {
-      const lease: Lease = new Lease(received, (outcome) => this.#settle(delivery, lease, outcome))
-      delivery.unsettled.add(lease)
-      this.#ready.push(lease)
+    const delivery = this.#deliveries.get(token) ?? { token, unsettled: new Set(), leaseMs, extendedAtMs: nowMs }
+    for (const lease of Lease.allOf(frame, nowMs)) {
+      const earlier = this.#held.get(lease.id)
+      // A lease that expired while this process was blocked can come back to it. The work must not run twice.
+      if (earlier?.source === lease.source && earlier.outcome === undefined && !earlier.isAborted) {
+        this.#detach(earlier)
+        this.#attach(earlier, delivery)
+        continue
+      }
+      this.#attach(lease, delivery)
+      if (lease.attempt > 1 && this.#withdrawDone(lease)) this.#settle([lease], DONE, nowMs)
+      else if (earlier !== undefined && earlier.outcome === undefined) this.#settle([lease], { type: 'released', delayMs: undefined }, nowMs)
+      else {
+        this.#held.set(lease.id, lease)
+        this.#ready.push(lease)
+      }
     }
   }
 
-  #settle(delivery: Delivery, lease: Lease, outcome: Outcome): void {
-    this.#remove(delivery, lease)
-    const id = String(++this.#lastId)
-    const ack = { delivery: delivery.token, ...ackOf(lease.id, outcome) }
-    this.#unconfirmed.set(id, ack)
-    this.#send({ type: 'ack', id, sid: SID, ...ack })
+  /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
+  #withdrawDone({ id, source }: Lease): boolean {
+    for (const request of this.#unconfirmed.values()) {
+      const done = request.leases.find((each) => each.id === id && each.source === source && each.outcome === DONE)
+      if (done === undefined) continue
+      request.leases = request.leases.filter((each) => each !== done)
+      return true
+    }
+    return false
+  }
+
+  #settle(leases: readonly Lease[], outcome: Outcome, nowMs: number): void {
+    for (const lease of leases) lease.settle(outcome)
+    this.report(leases, nowMs)
   }
 
   #extend(delivery: Delivery, nowMs: number): void {
-    const id = String(++this.#lastId)
-    delivery.extendAtMs = Infinity
-    this.#extensions.set(id, { delivery, sentAtMs: nowMs })
-    this.#send({ type: 'ack', id, sid: SID, delivery: delivery.token, extend: true })
+    delivery.extendedAtMs = nowMs
+    this.#request(delivery, [], { delivery: delivery.token, extend: true }, nowMs)
+  }
+
+  #request(delivery: Delivery, leases: readonly Lease[], ack: Ack, sentAtMs: number): void {
+    this.#unconfirmed.set(++this.#lastId, { delivery, leases, ack, sentAtMs })
+    this.#send(this.#lastId, ack)
+  }
+
+  #send(id: number, ack: Ack): void {
+    this.#link.send({ type: 'ack', id: String(id), sid: SID, ...ack })
   }
 
   #confirm({ id, lost, leaseMs }: Extract<ServerFrame, { type: 'acked' }>): void {
-    this.#unconfirmed.delete(id)
-    const extension = this.#extensions.get(id)
-    if (extension === undefined) return
-    this.#extensions.delete(id)
-    const { delivery, sentAtMs } = extension
-    if (leaseMs !== undefined) Object.assign(delivery, deadlines(sentAtMs, leaseMs))
-    for (const lease of delivery.unsettled)
-      if (lost.includes(lease.id)) this.#lose(delivery, lease, 'the broker did not extend it')
+    const request = this.#unconfirmed.get(Number(id))
+    if (request === undefined) return
+    this.#unconfirmed.delete(Number(id))
+    const { delivery, leases, ack } = request
+    if (leaseMs !== undefined) delivery.leaseMs = leaseMs
+    if (lost.length === 0) return
+    const ids = new Set(lost)
+    if (ack.extend !== true) {
+      const late = leases.filter((lease) => ids.has(lease.id) && lease.outcome === DONE)
+      if (late.length > 0) this.#warnings.late(late, GONE)
+      return
+    }
+    const gone = [...delivery.unsettled].filter((lease) => ids.has(lease.id))
+    for (const lease of gone) this.#detach(lease)
+    this.#warnings.lose(gone, GONE)
+    this.finish(this.#ready.filter(({ isAborted }) => isAborted))
+    this.#ready = this.#ready.filter(({ isAborted }) => !isAborted)
   }
 
-  #lose(delivery: Delivery, lease: Lease, why: string): void {
-    this.#remove(delivery, lease)
-    lease.lose(why)
+  #attach(lease: Lease, delivery: Delivery): void {
+    lease.delivery = delivery
+    this.#deliveries.set(delivery.token, delivery)
+    delivery.unsettled.add(lease)
   }
 
-  #remove({ token, unsettled }: Delivery, lease: Lease): void {
+  /** The lease is no longer extended. */
+  #detach(lease: Lease): void {
+    const { token, unsettled } = lease.delivery as Delivery
     if (unsettled.delete(lease) && unsettled.size === 0) this.#deliveries.delete(token)
   }
+
+  #isInDoubt(): boolean {
+    if (this.#awaitedId === 0) return false
+    if ((this.#unconfirmed.keys().next().value ?? Infinity) > this.#awaitedId) this.#awaitedId = 0
+    return this.#awaitedId > 0
+  }
 }
 
-function deadlines(startMs: number, leaseMs: number): Pick<Delivery, 'extendAtMs' | 'expiresAtMs'> {
-  return { extendAtMs: startMs + leaseMs / 3, expiresAtMs: startMs + leaseMs * USABLE_LEASE }
-}
-
-function ackOf(record: string, outcome: Outcome): Ack {
-  if (outcome === 'done') return { done: [record] }
-  return outcome === 'released' ? { released: [record] } : { failed: [{ record, ...outcome }] }
+function ackOf(delivery: string, leases: readonly Lease[], outcome: Outcome): Ack {
+  const ids = leases.map(({ id }) => id)
+  if (outcome.type === 'done') return { delivery, done: ids }
+  if (outcome.type === 'released') return { delivery, released: ids, delayMs: outcome.delayMs }
+  return { delivery, failed: ids.map((record) => ({ record, ...outcome.failure })) }
 }

@@ -1,0 +1,80 @@
+import type { Failure } from '../frames.ts'
+
+/** A handler throws this to park its record at once, because another attempt cannot succeed. */
+export class PermanentFailure extends Error {
+  override readonly name = 'PermanentFailure'
+}
+
+const DELAY_MS_MAX = 12 * 60 * 60 * 1_000
+const REASON_BYTES_MAX = 200
+/** An error with its causes, or with the first errors that it combines. */
+const PARTS_MAX = 4
+const SEPARATOR = ' <- '
+
+/** An ack that the broker rejects would end the subscription. */
+export function failureWithinBounds({ delayMs, reason, park }: Failure): Failure {
+  return {
+    delayMs: park === true ? undefined : delayWithinBounds(delayMs),
+    reason: reason === undefined ? undefined : cut(typeof reason === 'string' ? reason : reasonFor(reason), REASON_BYTES_MAX),
+    park: park === true ? true : undefined,
+  }
+}
+
+export function delayWithinBounds(delayMs: number | undefined): number | undefined {
+  return delayMs === undefined ? undefined : Math.min(Math.max(Math.ceil(delayMs) || 0, 0), DELAY_MS_MAX)
+}
+
+/** Describes whatever was thrown, such as `TypeError: fetch failed <- Error: connect ECONNREFUSED`. Never throws. */
+export function reasonFor(thrown: unknown): string {
+  try {
+    const parts = chainOf(thrown).map((each) => describe(each).replace(/\s+/g, ' ').trim())
+    // The innermost cause often says most, so a long outer message must not push it out.
+    let leftBytes = REASON_BYTES_MAX - SEPARATOR.length * (parts.length - 1)
+    const shortestFirst = [...parts.entries()].sort(([, left], [, right]) => left.length - right.length)
+    for (const [rank, [index, part]] of shortestFirst.entries()) {
+      parts[index] = cut(part, Math.floor(leftBytes / (parts.length - rank)))
+      leftBytes -= new TextEncoder().encode(parts[index]).length
+    }
+    return parts.join(SEPARATOR)
+  } catch {
+    return `The handler threw a value of type ${typeof thrown} that cannot be printed.`
+  }
+}
+
+function chainOf(thrown: unknown): unknown[] {
+  const chain = new Set([thrown])
+  for (const each of chain) {
+    const { cause, errors } = Object(each) as { cause?: unknown; errors?: unknown }
+    for (const inner of [...(Array.isArray(errors) ? (errors as unknown[]).slice(0, 2) : []), cause])
+      if (inner !== undefined && inner !== null && chain.size < 100) chain.add(inner)
+  }
+  const all = [...chain]
+  return all.length <= PARTS_MAX ? all : [...all.slice(0, PARTS_MAX - 1), all.at(-1)]
+}
+
+function describe(value: unknown): string {
+  if (typeof value === 'string' && value.trim() !== '') return value
+  if (typeof value !== 'object' || value === null) return `The handler threw ${typeof value === 'string' ? 'an empty text' : String(value)}`
+  const { name, message, code, stack } = value as Record<string, unknown>
+  if (typeof message !== 'string' || typeof stack !== 'string') return fieldsOf(value)
+  const type = name === 'Error' ? value.constructor.name || name : String(name)
+  const hasCode = typeof code === 'string' && !message.includes(code)
+  // Without a message, only the place tells errors apart.
+  const text = message || (hasCode ? '' : (/^\s*(at .*)/m.exec(stack)?.[1] ?? ''))
+  return `${type}${hasCode ? ` ${code}` : ''}${text === '' ? '' : `: ${text}`}`
+}
+
+/** JSON that survives cycles and big integers. */
+function fieldsOf(value: object): string {
+  const seen = new Set<unknown>()
+  const json = JSON.stringify(value, (_, each: unknown) => {
+    if (typeof each !== 'object' || each === null) return typeof each === 'bigint' ? String(each) : each
+    return seen.has(each) ? undefined : (seen.add(each), each)
+  })
+  const type = (value.constructor as { name: string } | undefined)?.name ?? 'Object'
+  return type === 'Object' ? json : `${type} ${json}`
+}
+
+function cut(text: string, bytesMax: number): string {
+  return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(bytesMax)).read)
+}
