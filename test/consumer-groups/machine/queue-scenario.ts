@@ -24,7 +24,7 @@ export class QueueScenario {
     const config = {
       attemptsMax: random.pick([1, 2, 4, null]),
       openMax: random.pick([6, 40, 320]),
-      timeoutMs: random.pick([null, 45_000]),
+      timeoutMs: random.pick([null, 15_000, 32_000]),
       concurrencyMax: random.pick([null, null, 4]),
       order: random.pick(['none', 'key'] as const),
     }
@@ -76,7 +76,7 @@ export class QueueScenario {
     const group = this.#group
     const limit = this.#random.pick([1, 3, 20])
     const repeated = this.#random.chance(0.15) ? recent(this.#random, this.#leases) : undefined
-    const request = repeated?.request ?? group.newRequest()
+    const request = repeated?.request.replace(/ .*/, '') ?? group.newRequest()
     const held = this.#naive.held(this.#leases.findLast((lease) => lease.request === request)?.delivery)
     const { records: predicted } = group.availability
     const backlogs = new Set(this.#backlogs.map(({ partition, key }) => `${partition} ${key}`))
@@ -120,6 +120,8 @@ export class QueueScenario {
     for (const [id, outcome] of outcomes) if (outcome !== undefined) naive.settle(lease.delivery, id, outcome)
     for (const id of recordsOf(how.ack!))
       assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
+    // A revived delivery no longer knows its request.
+    if (!isLive && expiresAt !== undefined) lease.request += ' revived'
     const rest = outcomes.flatMap(([id, outcome]) => (outcome === undefined ? id : []))
     naive.applyTrimsAndSeeks()
     assert.equal(expiresAt !== undefined, how.extend === true && naive.extend(lease.delivery, rest, isLive))

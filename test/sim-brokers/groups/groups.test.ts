@@ -41,6 +41,7 @@ test(
         'lose a response',
         'repeat a request',
         'extend',
+        'drain',
       ],
       [
         'delivery expired',
@@ -50,7 +51,7 @@ test(
         'dead letter',
         'duplicate output',
       ],
-      ['released', 'lease', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
+      ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
     ]
     const missing = () => expected.flat().filter((name) => !occurred.has(name))
     // Any change to the code changes which seeds reach a rare outcome.
@@ -75,7 +76,9 @@ test('healthy clients lose no lease and repeat no work while their coordinator k
   const { violation, injected, statistics } = await runGroups(9, { mutant: { ...NO_MUTANT, swarm } })
   assert.equal(violation?.message, undefined)
   assert.deepEqual(
-    ['revoked: lease', 'member expired', 'delivery expired'].filter((name) => injected.has(name)),
+    ['revoked: lease', 'revoked: unconfirmed', 'member expired', 'delivery expired'].filter((name) =>
+      injected.has(name),
+    ),
     [],
   )
   assert.ok(statistics['records processed'] > 0)

@@ -391,7 +391,7 @@ export interface paths {
         put?: never;
         /**
          * Report the outcome of leased records, or extend their lease
-         * @description `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+         * @description `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
          */
         post: operations["settleDelivery"];
         delete?: never;
@@ -1338,10 +1338,12 @@ export interface components {
             name: string;
             mode?: components["schemas"]["GroupMode"];
             /**
-             * @description The name of a member of an ordered group.
+             * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
              * @example worker-1
              */
             member?: string;
+            /** @description When reconnecting: the `groupId` of `subscribed`. The group is then never created. */
+            id?: string;
             /**
              * @description With `auto`, a record is acknowledged as soon as the client has received it. Default: manual.
              * @enum {string}
@@ -1500,9 +1502,19 @@ export interface components {
             delivery?: string;
             /** @description Queue mode: records that were processed. */
             done?: string[];
-            /** @description Queue mode: records whose work never began. */
+            /** @description Like `failed`, but no attempt is counted. */
             released?: string[];
-            /** @description Queue mode: restarts the lease of the remaining records. */
+            /**
+             * Format: int64
+             * @description How long released records wait. Default: 1000.
+             */
+            delayMs?: number;
+            /**
+             * Format: int64
+             * @description Ordered mode: the fence of the `released` record.
+             */
+            fence?: number;
+            /** @description Restarts the lease of the remaining records. Ordered mode: of the partitions in `revoking`. */
             extend?: boolean;
         };
         AckPosition: {
@@ -1533,8 +1545,10 @@ export interface components {
              * @description The time until the next attempt. Default: the group’s backoff.
              */
             delayMs?: number;
-            /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+            /** @description Shown to operators. The broker keeps the first 200 bytes. */
             reason?: string;
+            /** @description Another attempt cannot help: park the record at once. */
+            park?: boolean;
             /**
              * Format: int64
              * @description Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count.
@@ -1563,6 +1577,27 @@ export interface components {
              * @description Grows whenever a partition of an ordered group changes hands.
              */
             fence?: number;
+        };
+        /** @description The worker is stopping. It gets no more records, and all its partitions get `revoking`. */
+        DrainFrame: {
+            /** @enum {string} */
+            type: "drain";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+        };
+        /** @description Ordered mode: names all partitions of which the member wants no records for now. */
+        PauseFrame: {
+            /** @enum {string} */
+            type: "pause";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            partitions: number[];
         };
         /** @description Gives the session its credentials, or renews them for the same principal. The response is `authenticated` or `error`. If the handshake had no credentials and the cluster needs some, this must be the first frame. */
         AuthFrame: {
@@ -1660,7 +1695,7 @@ export interface components {
             cursor?: string;
             mode?: components["schemas"]["GroupMode"];
             /**
-             * @description The name of a member of an ordered group.
+             * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
              * @example worker-1
              */
             member?: string;
@@ -1669,6 +1704,15 @@ export interface components {
              * @description Groups only: the lease. Reconnect if no frame arrives for half of it.
              */
             leaseMs?: number;
+            /**
+             * Format: int64
+             * @description Groups only: how long one attempt may take, if there is a limit.
+             */
+            timeoutMs?: number;
+            /** @description Groups only: changes if the group is deleted and created again. */
+            groupId?: string;
+            /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+            topicId?: string;
         };
         SessionPosition: {
             /**
@@ -1827,6 +1871,11 @@ export interface components {
              * @description Groups only: the lease. Reconnect if no frame arrives for half of it.
              */
             leaseMs?: number;
+            /**
+             * Format: int64
+             * @description Groups only: how long one attempt may take, if there is a limit.
+             */
+            timeoutMs?: number;
             creditLeft: {
                 /**
                  * Format: int64
@@ -2045,7 +2094,7 @@ export interface components {
             sid: string;
             partitions: components["schemas"]["PartitionClaim"][];
             /** @enum {string} */
-            reason: "released" | "lease" | "seek" | "failed" | "fenced";
+            reason: "released" | "lease" | "unconfirmed" | "seek" | "failed" | "fenced";
         };
         /** @description The session now uses the credentials of `auth`. */
         AuthenticatedFrame: {
@@ -3239,12 +3288,14 @@ export interface components {
              * @description The time that is left to settle the records or to extend their lease.
              */
             leaseMs: number;
+            /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+            topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
-             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
              * @enum {string}
              */
-            why?: "no-records" | "paused" | "owned-by-members" | "open-full";
+            why?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
             /** @description Records that the delivery does not hold, or whose lease could not be extended. */
             lost?: string[];
         };
@@ -3328,8 +3379,13 @@ export interface components {
             done?: string[];
             /** @description Records to try again, or to park after their last attempt. */
             failed?: components["schemas"]["SettlementFailure"][];
-            /** @description Records whose work never began. This does not count as an attempt. */
+            /** @description Records to deliver again after `delayMs`. This does not count as an attempt. */
             released?: string[];
+            /**
+             * Format: int64
+             * @description How long released records wait. Default: 1000.
+             */
+            delayMs?: number;
             /**
              * @description The outcome of all records that neither this nor an earlier request names.
              * @enum {string}
@@ -3349,8 +3405,10 @@ export interface components {
              * @description The time until the next attempt. Default: the group’s backoff.
              */
             delayMs?: number;
-            /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+            /** @description Shown to operators. The broker keeps the first 200 bytes. */
             reason?: string;
+            /** @description Another attempt cannot help: park the record at once. */
+            park?: boolean;
         };
         GroupList: {
             items: components["schemas"]["GroupSummary"][];
@@ -3455,14 +3513,34 @@ export interface components {
             leaseMs: number;
             /**
              * Format: int64
+             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+             */
+            timeoutMs: number | null;
+            /**
+             * Format: int64
              * @description How often a record is tried before it is parked. null: no limit.
              */
             attemptsMax: number | null;
             /**
              * Format: int64
-             * @description The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
              */
             retryMs: number;
+            /**
+             * Format: int64
+             * @description The delay at which `retryMs` stops doubling.
+             */
+            retryMaxMs: number;
+            /**
+             * Format: int64
+             * @description The most records of a queue that all workers together hold at a time. null: no limit.
+             */
+            concurrencyMax: number | null;
+            /**
+             * Format: int64
+             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             */
+            ratePerSecond: number | null;
             /**
              * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
              * @enum {string}
@@ -3503,14 +3581,34 @@ export interface components {
             leaseMs?: number;
             /**
              * Format: int64
+             * @description How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+             */
+            timeoutMs?: number | null;
+            /**
+             * Format: int64
              * @description How often a record is tried before it is parked. null: no limit.
              */
             attemptsMax?: number | null;
             /**
              * Format: int64
-             * @description The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+             * @description The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
              */
             retryMs?: number;
+            /**
+             * Format: int64
+             * @description The delay at which `retryMs` stops doubling.
+             */
+            retryMaxMs?: number;
+            /**
+             * Format: int64
+             * @description The most records of a queue that all workers together hold at a time. null: no limit.
+             */
+            concurrencyMax?: number | null;
+            /**
+             * Format: int64
+             * @description The most attempts per second that all workers of a queue together begin. null: no limit.
+             */
+            ratePerSecond?: number | null;
             /**
              * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
              * @enum {string}
@@ -3603,7 +3701,7 @@ export interface components {
         };
         GroupMember: {
             /**
-             * @description The name of a member of an ordered group.
+             * @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
              * @example worker-1
              */
             member: string;
@@ -7786,16 +7884,24 @@ export interface operations {
                 done?: string;
                 /** @description An earlier delivery whose remaining records failed. May be empty. */
                 failed?: string;
-                /** @description With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff. */
+                /** @description An earlier delivery whose remaining records are given back without counting an attempt. May be empty. */
+                released?: string;
+                /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
                 delay?: string;
-                /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+                /** @description Shown to operators. The broker keeps the first 200 bytes. */
                 reason?: string;
+                /** @description Another attempt cannot help: park the record at once. */
+                park?: boolean;
                 /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
                 wait?: string;
                 /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
                 mode?: "ordered" | "queue";
                 /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
                 from?: string;
+                /** @description With `false`, a missing group is an error, and is not created. */
+                create?: boolean;
+                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
+                member?: string;
             };
             header?: {
                 /** @description A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. */
@@ -7828,6 +7934,8 @@ export interface operations {
                     "Synod-Attempt": number;
                     /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
                     "Synod-Source": string;
+                    /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+                    "Synod-Topic-Id": string;
                     /** @description Grows whenever a partition of an ordered group changes hands. */
                     "Synod-Fence"?: number;
                     "Record-Offset": string;
@@ -7856,8 +7964,8 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
                     "Synod-Lost"?: string;
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
-                    "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full";
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. */
+                    "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -7970,16 +8078,24 @@ export interface operations {
                 done?: string;
                 /** @description An earlier delivery whose remaining records failed. May be empty. */
                 failed?: string;
-                /** @description With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff. */
+                /** @description An earlier delivery whose remaining records are given back without counting an attempt. May be empty. */
+                released?: string;
+                /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
                 delay?: string;
-                /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+                /** @description Shown to operators. The broker keeps the first 200 bytes. */
                 reason?: string;
+                /** @description Another attempt cannot help: park the record at once. */
+                park?: boolean;
                 /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
                 wait?: string;
                 /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
                 mode?: "ordered" | "queue";
                 /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
                 from?: string;
+                /** @description With `false`, a missing group is an error, and is not created. */
+                create?: boolean;
+                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
+                member?: string;
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the keys and values. The first record is returned even if it is larger. */
@@ -8012,8 +8128,8 @@ export interface operations {
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
                     "Synod-Lease-Ms"?: number;
-                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
-                    "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full";
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. */
+                    "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
                     [name: string]: unknown;
                 };
                 content: {
@@ -9056,7 +9172,7 @@ export interface operations {
                 topic: string;
                 /** @description The name of a consumer group. */
                 group: string;
-                /** @description The name of a member of an ordered group. */
+                /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
                 member: string;
             };
             cookie?: never;

@@ -1,4 +1,4 @@
-import type { GroupMember, MemberCommit } from '../../../../src/types/consumer-groups.ts'
+import { claimOf, type GroupMember, type MemberCommit } from '../../../../src/types/consumer-groups.ts'
 import { LEASE_MS } from '../swarm.ts'
 import type { TestedGroup } from '../tested-group.ts'
 import type { Caller } from './caller.ts'
@@ -49,7 +49,7 @@ export class Member {
     const response = await caller.call(
       `join as ${name}`,
       async (ports) => {
-        const handle = await ports.groups.join(this.#group.refAt(ports), name, connection)
+        const handle = await ports.groups.join(this.#group.refAt(ports), name, connection, caller.random.chance(0.3))
         if (signal.aborted) await handle.end('detach')
         else handle.start()
         return handle
@@ -66,9 +66,20 @@ return undefined
     const { connection } = session
     // A library leaves a silent broker, but a plain WebSocket client stays.
     const patienceMs = caller.random.pick([LEASE_MS / 2, Infinity])
+    let isDraining = false
     while (connection.poll() && (connection.broker.machine.pausedForMs ?? 0) < patienceMs) {
       if (caller.stage.over.aborted || caller.suffers('leave', 0.3)) return this.#end(session, 'leave', 0)
-      if (caller.suffers('crash a member', 0.3)) return this.#end(session, 'detach', caller.random.pick([0, LEASE_MS]))
+      if (caller.suffers('crash a member', 0.3)) {
+        const isAlone = connection.owned.size === 1
+        const silent = [...connection.owned.values()].map((owned) => ({ ...claimOf(owned), endOffset: owned.position + 1, isAlone }))
+        caller.spawn('report silence', this.#commit(session, { silent }, []))
+        return this.#end(session, 'detach', caller.random.pick([0, LEASE_MS]))
+      }
+      if (!isDraining && caller.suffers('drain', 0.3)) {
+        isDraining = true
+        await caller.call('drain', async () => session.handle.drain(), { broker: connection.broker })
+      }
+      if (isDraining && connection.owned.size === 0) return this.#end(session, 'leave', 0)
       // After a hang, the member carries on with partitions that it may have lost.
       const partitions = [...connection.owned.values()]
       if (caller.suffers('hang', 0.3)) await this.#hang(connection)
@@ -102,9 +113,10 @@ return undefined
     const positions = owned.position > first ? [{ ...claim, nextOffset: owned.position, ...(logStart > first && { logStart }) }] : []
     const failed = last?.result === 'failed' ? [{ ...claim, offset: owned.position, delayMs: last.delayMs }] : []
     const release = owned.isRevoking && random.chance(0.5) ? [claim] : []
+    const extend = owned.isRevoking && release.length === 0 ? [claim] : []
     if (failed.length + release.length > 0) connection.drop(claim)
-    else if (positions.length === 0) return
-    const commit = () => this.#commit(session, { positions, failed, release }, works)
+    else if (positions.length + extend.length === 0) return
+    const commit = () => this.#commit(session, { positions, failed, release, extend }, works)
     this.#caller.spawn('commit', commit())
     if (this.#caller.suffers('repeat a request', 3)) this.#caller.spawn('late commit', this.#caller.sleep(random.exponential(LEASE_MS / 3)).then(commit))
   }
