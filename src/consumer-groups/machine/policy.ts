@@ -13,7 +13,7 @@ const TIMEOUT_GRACE_MS = 1_000
 
 export const EXPIRED: Outcome = {
   as: 'abandoned',
-  reason: 'The lease expired: the worker crashed, stood still or lost its connection.',
+  reason: 'The lease expired: the worker crashed, froze or lost its connection.',
 }
 
 /** The delay before the given retry, counted from 1. The jitter keeps records that failed together from returning together. */

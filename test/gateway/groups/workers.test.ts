@@ -75,7 +75,7 @@ test('HTTP workers', async (t) => {
     assert.deepEqual(Object.fromEntries(attempts), { 1: 2, 2: 1 })
   })
 
-  await t.test('a worker postpones a record without an attempt, and fails another for good', async () => {
+  await t.test('a worker postpones a record without an attempt, and fails another permanently', async () => {
     const { group, fetch } = await scene([2], QUEUE)
     const first = await fetch('limit=1')
     const second = await fetch(`released=${first.delivery}`)

@@ -157,7 +157,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     assert.equal(second.of('heartbeat').at(-1)!.subs[0]!.timeoutMs, 60_000)
   })
 
-  test('a worker that stood still keeps its record, although it has credit left', async (t) => {
+  test('a worker that was frozen keeps its record, although it has credit left', async (t) => {
     const scene = await open(t, { records: 1, config: { leaseMs: 5_000 } })
     const client = await scene.join({ autoPong: false })
     const { delivery } = (await client.received(1))[0]!

@@ -81,12 +81,17 @@ export class CommandOracle {
     const { leases, failedDeliveries } = this.#tested
     if (before.paused)
       this.#demand(after.deliveries.length <= before.deliveries.length, 'G8', 'ignored the pause')
-    if (command.kind === 'tick')
+    // A seek ends a delivery early if the worker was told that it has lost all remaining records.
+    const hasSought = before.partitions.some(
+      ({ index, seekFence }) => after.partitions[index]!.seekFence !== seekFence,
+    )
+    if (command.kind === 'tick' && !hasSought)
       for (const id of before.deliveries.filter((old) => !after.deliveries.includes(old))) {
         this.#stage.injected.add('delivery expired')
         leases.expired(`delivery ${id}`)
       }
     if (command.kind !== 'settle') return
+    if (after.deliveries.includes(command.delivery)) leases.rejoined(`delivery ${command.delivery}`)
     const isCounted =
       (command.nack?.length ?? 0) > 0 || command.rest?.as === 'failed' || command.rest?.as === 'abandoned'
     this.#demand(

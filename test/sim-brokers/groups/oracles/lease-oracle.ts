@@ -29,7 +29,7 @@ export class LeaseOracle {
     this.#check(holder)
   }
 
-  /** A repeated join can bring back an instance that has expired. */
+  /** A repeated join can bring back an instance that has expired, and an extension a delivery. */
   rejoined(holder: string): void {
     this.#expiredMs.delete(holder)
   }
