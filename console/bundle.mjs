@@ -41,7 +41,7 @@ export async function bundleConsole(file) {
         entryPoints: [entry],
         format: 'esm',
         splitting: true,
-        define: { WORKER_URL: JSON.stringify(urlOf(parts, 'worker')) },
+        define: { WORKER_PATH: JSON.stringify(urlOf(parts, 'worker')) },
       }),
     ),
   )

@@ -144,6 +144,7 @@ Object.assign(LAYERS, {
   '../console/partition': [...SCREEN, ...inConsole('diagram')],
   '../console/overview': SCREEN,
   '../console/brokers': SCREEN,
+  '../console/access': [...SCREEN, 'access/grants.ts', 'access/principal.ts', 'audit/events.ts'],
   '../console/groups': SCREEN,
   '../console/records': SCREEN,
   '../console/topics': [...SCREEN, ...inConsole('records', 'groups')],

@@ -4313,6 +4313,9 @@ components:
         id:
           type: string
           description: The cluster’s id.
+        name:
+          type: string
+          description: Its name for people. Until one is set, it is made from the id.
         controller:
           type: string
           description: The leader of the metadata group. Omitted while there is none.
@@ -4361,11 +4364,22 @@ components:
           description: Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.
       required:
         - id
+        - name
         - broker
         - version
         - brokerCount
         - aliveCount
         - fencedBrokers
+    ClusterChange:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.-]{0,39}$
+          description: The new name.
+      required:
+        - name
+      additionalProperties: false
     BrokerList:
       type: object
       properties:
@@ -11453,6 +11467,100 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+    patch:
+      operationId: alterCluster
+      tags:
+        - cluster
+      summary: Name the cluster
+      description: The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+      requestBody:
+        required: true
+        content:
+          application/merge-patch+json:
+            example:
+              name: prod-eu
+            schema:
+              $ref: "#/components/schemas/ClusterChange"
+      responses:
+        "200":
+          description: Changed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Cluster"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/brokers:
     get:
       operationId: listBrokers
@@ -13708,9 +13816,9 @@ paths:
             Set-Cookie:
               schema:
                 type: string
-                description: "`__Host-synod`, or `synod` on localhost without TLS."
+                description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
               required: false
-              description: "`__Host-synod`, or `synod` on localhost without TLS."
+              description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -13774,9 +13882,9 @@ paths:
             Set-Cookie:
               schema:
                 type: string
-                description: "`__Host-synod`, or `synod` on localhost without TLS."
+                description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
               required: false
-              description: "`__Host-synod`, or `synod` on localhost without TLS."
+              description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:

@@ -14,7 +14,7 @@ export const token = signal<string | undefined>(undefined)
 export const rejections = signal(0)
 
 /** Every operation of the API, typed. A call that fails throws; `problemIn` explains the error. */
-export const api = createClient<paths>({ baseUrl: location.origin, fetch: send })
+export const api = createClient<paths>({ baseUrl: HOME.url, fetch: send })
 
 /** The body of a response: `await body(api.GET('/v1/brokers'))`. */
 export async function body<Data>(call: Promise<{ data?: Data }>): Promise<Data> {
@@ -26,10 +26,10 @@ export function etagOf(response: Response): string {
   return response.headers.get('ETag')?.replace(/^W\//, '') ?? '*'
 }
 
-/** Sends a request to the current broker. If that is gone, a request that is safe to repeat goes to the next one. */
+/** Sends a request below `HOME.url` to the current broker. If that is gone, a request that is safe to repeat goes to the next one. */
 export async function send(request: Request): Promise<Response> {
   const { method, headers, signal: caller } = request
-  const path = request.url.slice(location.origin.length)
+  const path = request.url.slice(HOME.url.length)
   const content = method === 'GET' || method === 'HEAD' ? null : await request.arrayBuffer()
   let mayHaveChanged = false
   for (let mayRepeat = content === null || headers.has('Idempotency-Key'); ; mayRepeat = false) {

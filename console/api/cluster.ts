@@ -20,6 +20,11 @@ export function isBrokerDown(broker: string | number): boolean {
   return downIds.value.split(' ').includes(String(broker))
 }
 
+/** The brokers that accept no records as leaders, because their disks are nearly full. */
+export function fullBrokers(): string[] {
+  return (cluster.value?.brokers ?? []).flatMap(({ id, disk }) => (disk === 'full' ? id : []))
+}
+
 openStream('feed', { feed: 'cluster' }, (update) => {
   clusterProblem.value = update.problem
   if (update.problem !== undefined) return

@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals'
+import { PREFIX } from './prefix.ts'
 import { SERVED } from './served.ts'
 
 const PROBE_MS = 1_500
@@ -7,7 +8,7 @@ const RETRY_MS = 1_000
 type Broker = (typeof SERVED.brokers)[number]
 
 /** The broker that served the page. Only this broker accepts the login cookie. */
-export const HOME: Broker = { id: SERVED.broker, url: location.origin }
+export const HOME: Broker = { id: SERVED.broker, url: location.origin + PREFIX }
 const BROKERS = [HOME, ...SERVED.brokers.filter(({ id }) => id !== HOME.id)]
 
 /** The broker that gets all requests and the socket. */

@@ -1,5 +1,6 @@
 import type { Provider } from '../../src/gateway/console/served.ts'
 import { caller, logIn, loginProblem, reloadCaller } from './caller.ts'
+import { HOME } from './connection.ts'
 import { SERVED } from './served.ts'
 
 const STORAGE_KEY = 'synod-login'
@@ -152,7 +153,7 @@ function refusal({ name }: Provider, { error = 'no code', error_description: des
 
 /** Each provider has its own, which tells the page who has responded (RFC 9700, section 4.4.2.2). */
 function redirectUri({ name }: Provider): string {
-  return `${location.origin}/console/login/${name}`
+  return `${HOME.url}/console/login/${name}`
 }
 
 function randomText(): string {

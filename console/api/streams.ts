@@ -6,10 +6,11 @@ import { token } from './client.ts'
 import { currentBroker, findBroker, HOME, isOffline, isVisible } from './connection.ts'
 
 /** The build fills this in. */
-declare const WORKER_URL: string
+declare const WORKER_PATH: string
 declare const trustedTypes:
   { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } } | undefined
 
+const WORKER_URL = HOME.url + WORKER_PATH
 /** The Content Security Policy accepts a script's URL only from a Trusted Types policy. */
 const policy =
   typeof trustedTypes === 'undefined'

@@ -4,11 +4,11 @@ import { cluster, isBrokerDown } from '../api/cluster.ts'
 import { useQuery, type Query } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { hueOf } from '../ui/brokers.tsx'
-import { TimeChart } from '../ui/charts.tsx'
+import { Omitted, TimeChart } from '../ui/charts.tsx'
 import { clusterNowMs } from '../ui/clock.ts'
-import { countText, decimalText, plural } from '../ui/format.ts'
+import { countText, decimalText, durationText, plural } from '../ui/format.ts'
 import { Figures, PageHead, Section } from '../ui/layout.tsx'
-import { partitionLink, ROOT } from '../ui/links.ts'
+import { docsLink, partitionLink, ROOT } from '../ui/links.ts'
 import { rateSeries } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
@@ -117,7 +117,7 @@ function Notes({
       {reason && (
         <p class="note trouble">
           <span>
-            {reason} See <a href="/docs/operations#replacing-a-disk">Replacing a disk</a>.
+            {reason} See <a href={docsLink('operations#replacing-a-disk')}>Replacing a disk</a>.
           </span>
         </p>
       )}
@@ -150,17 +150,23 @@ function Rates({ id }: { id: string }) {
     <Section title="Records stored as leader">
       <Loaded query={query}>
         {(rates) => {
-          const { series, gaps, ...frame } = rateSeries(rates, clusterNowMs(), isBrokerDown)
+          const { series, ...frame } = rateSeries(rates, clusterNowMs(), isBrokerDown)
           const values = series.find(({ name }) => name === id)?.values ?? []
           return (
-            <TimeChart
-              label={`In the last 15 minutes, broker ${id} stored up to ${decimalText(Math.max(0, ...values))} records per second.`}
-              unit="records/s"
-              {...frame}
-              series={[{ hue: hueOf(id), values }]}
-              events={gaps}
-              height={150}
-            />
+            <>
+              <TimeChart
+                label={
+                  frame.timesMs.length === 0
+                    ? `The rate of broker ${id} is unknown.`
+                    : `In the last ${durationText(frame.toMs - Math.max(frame.fromMs, frame.knownFromMs))}, broker ${id} stored up to ${decimalText(Math.max(0, ...values))} records per second.`
+                }
+                unit="records/s"
+                {...frame}
+                series={[{ hue: hueOf(id), values }]}
+                height={150}
+              />
+              <Omitted partitions={rates.missingPartitions} />
+            </>
           )
         }}
       </Loaded>

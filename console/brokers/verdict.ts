@@ -27,7 +27,7 @@ export function verdictOn(
       tone: 'trouble',
       text: fencedAdvice(broker, hasController, check),
     }
-  if (state === 'dead') return { title: `Broker ${id} is down.`, tone: 'trouble', text: downText(check) }
+  if (state === 'dead') return { title: `Broker ${id} is down.`, tone: 'trouble', text: downText(check, all) }
   if (state === 'draining')
     return {
       title: `Broker ${id} is shutting down.`,
@@ -35,7 +35,7 @@ export function verdictOn(
       text: 'It is handing its partitions to other leaders.',
     }
   if (check === undefined) return { title: `Broker ${id} is up.`, tone: '', text: '' }
-  if (check.safe) return { title: `You can stop broker ${id}.`, tone: '', text: safeText(broker, check) }
+  if (check.safe) return { title: `You can stop broker ${id}.`, tone: '', text: safeText(broker, check, all) }
 
   const stopped = affected(check, 'stops')
   const text =
@@ -63,11 +63,24 @@ function affected(
   ])
 }
 
-function safeText({ replicaCount }: Broker, check: Check): string {
+/** A check says only that a stop makes nothing worse. It is also safe where full disks have stopped the writes already. */
+function fullDisksText(all: readonly Broker[]): string | undefined {
+  const alive = all.filter(({ state, disk }) => state === 'alive' && disk !== 'stalled')
+  const full = alive.filter(({ disk }) => disk === 'full').map(({ id }) => id)
+  if (full.length === 0) return undefined
+  return full.length === alive.length
+    ? 'Writes have stopped, because the disks are nearly full.'
+    : `Partitions reject writes if their only running replicas are on ${brokersText(full)}, for lack of disk space.`
+}
+
+function safeText({ replicaCount }: Broker, check: Check, all: readonly Broker[]): string {
+  const full = fullDisksText(all)
   const start =
-    replicaCount === 0
-      ? 'It holds no partitions, and writes continue.'
-      : 'Writes continue, because enough other replicas are in sync.'
+    full !== undefined
+      ? `That makes nothing worse. ${full}`
+      : replicaCount === 0
+        ? 'It holds no partitions, so no write depends on it.'
+        : 'Writes to its partitions continue, because enough other replicas are in sync.'
   return hasNoSpare(check)
     ? `${start} Keep the other brokers running until it is back.`
     : `${start} The cluster would survive another failure.`
@@ -77,12 +90,17 @@ function hasNoSpare({ partitions, metadata, internalTopics }: Check): boolean {
   return partitions.noSpare > 0 || metadata === 'no-spare' || internalTopics === 'no-spare'
 }
 
-function downText(check: Check | undefined): string {
+function downText(check: Check | undefined, all: readonly Broker[]): string {
   const advice = 'Start it again, or remove it if it is permanently lost.'
   if (check === undefined) return advice
+  const full = fullDisksText(all)
+  if (check.safe && full !== undefined) return `${full} ${advice}`
   if (check.safe)
     return `Writes continue without it${hasNoSpare(check) ? ', but may stop if another broker fails' : ''}. ${advice}`
-  return `Without it, ${affected(check, 'stops', 'unknown')} cannot accept writes. Start it again.`
+  const stopped = affected(check, 'stops')
+  return stopped === ''
+    ? `No leader has reported for ${affected(check, 'unknown')}, so writes may have stopped. Start it again.`
+    : `Without it, ${stopped} cannot accept writes. Start it again.`
 }
 
 function remedy({ id }: Broker, { examples, partitions }: Check, all: readonly Broker[]): string {

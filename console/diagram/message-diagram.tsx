@@ -17,15 +17,17 @@ interface MessageDiagramProps {
   label: string
   /** The class with a broker's hue, if the brokers are not those of this cluster. */
   hue?: (broker: number) => string
+  /** The page explains the steps itself. */
+  isQuiet?: boolean
 }
 
 /** Brokers as lanes, and their messages over time. */
-export function MessageDiagram({ scene, replay, label, hue = hueOf }: MessageDiagramProps) {
+export function MessageDiagram({ scene, replay, label, hue = hueOf, isQuiet = false }: MessageDiagramProps) {
   const [ref, width] = useWidth()
   const layout = useMemo(() => (width > 0 ? layoutOf(scene, width) : undefined), [scene, width])
   const [pointed, point] = useState<Item>()
   const isPointing = pointed !== undefined && scene.items.includes(pointed)
-  const explained = isPointing ? [pointed] : itemsAt(scene, replay.atMs)
+  const explained = isPointing ? [pointed] : isQuiet ? [] : itemsAt(scene, replay.atMs)
   return (
     <div class="message-diagram panel">
       <div ref={ref} class={`picture ${layout?.isVertical ? 'vertical' : 'horizontal'}`}>

@@ -22,8 +22,8 @@ export interface Replay {
   readonly toggle: () => void
 }
 
-export function useReplay(scene: Scene): Replay {
-  const [wanted, setWanted] = useState<Pick<Replay, 'atMs' | 'pace'>>({ atMs: Infinity, pace: undefined })
+export function useReplay(scene: Scene, startMs = Infinity): Replay {
+  const [wanted, setWanted] = useState<Pick<Replay, 'atMs' | 'pace'>>({ atMs: startMs, pace: undefined })
   const steps = useMemo(() => stepsOf(scene), [scene])
   const isInside = wanted.atMs >= scene.fromMs && wanted.atMs <= scene.toMs
   const atMs = isInside ? wanted.atMs : Infinity

@@ -12,7 +12,7 @@ const REACHED_PX = 140
 
 const all = <Found extends HTMLElement>(selector: string) => [...document.querySelectorAll<Found>(selector)]
 
-for (const header of all('#header')) {
+for (const header of all('body > #header')) {
   header.replaceChildren()
   render(<Header />, header)
 }
@@ -27,11 +27,11 @@ for (const tab of all<HTMLInputElement>('.snippets input')) {
   effect(() => void (tab.checked ||= tab.value === language.value))
 }
 
-for (const place of all('#try-it'))
+for (const place of all('[data-trial]'))
   render(<TryItButton trial={JSON.parse(place.dataset['trial'] ?? '') as Trial} />, place)
 
 // scrollIntoView would also scroll the page, and move the starting point of the Tab key.
-for (const link of all('#sidebar [aria-current]')) {
+for (const link of all('nav#sidebar [aria-current]')) {
   const sidebar = link.closest('nav')!
   if (link.offsetTop > sidebar.clientHeight - 80)
     sidebar.scrollTop = link.offsetTop - sidebar.clientHeight / 2

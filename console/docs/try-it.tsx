@@ -4,10 +4,13 @@ import { curlOf, wscatOf } from '../../src/snippets/curl.ts'
 import { exampleCall } from '../../src/snippets/examples.ts'
 import type { Operation } from '../../src/snippets/openapi.ts'
 import { needsLogin } from '../api/caller.ts'
+import { clusterName } from '../api/cluster-name.ts'
+import { HOME } from '../api/connection.ts'
 import { SERVED } from '../api/served.ts'
 import { LoginForm } from '../shell/account.tsx'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { Confirm, Dialog } from '../ui/dialog.tsx'
+import { LossNote, needsName, useLoss, type Deletion } from '../ui/loss-note.tsx'
 import { CallFields, TextInput } from './call-fields.tsx'
 import { startExchange, type Exchange, type Progress } from './exchange.ts'
 import { indented, Outcome } from './outcome.tsx'
@@ -41,11 +44,14 @@ const FIRST_FRAME = {
 export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () => void }) {
   const { operationId, method, summary, responses } = operation
   const isSocket = '101' in responses
-  const example = exampleCall(operation, location.origin)
+  const example = exampleCall(operation, HOME.url)
   const body = typeof example.body === 'string' ? indented(example.body) : undefined
   const [call, setCall] = useState<Call>({ ...example, body, needsKey })
   const [progress, setProgress] = useState<Progress | undefined>(undefined)
   const [isAsking, setAsking] = useState(false)
+  const topic = String(call.params?.['topic'] ?? '')
+  const deletion = isAsking ? deletionBy(operationId, call) : undefined
+  const loss = useLoss(topic, deletion, Date.now)
   const exchange = useRef<Exchange | undefined>(undefined)
   useEffect(() => () => exchange.current?.stop(), [])
 
@@ -94,16 +100,37 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
         <Confirm
           title={`${summary}?`}
           verb="Send the request"
+          name={
+            deletion && needsName(loss)
+              ? topic
+              : operationId === 'recoverCluster'
+                ? clusterName.value
+                : undefined
+          }
           command={curlOf(call)}
           act={async () => start()}
           onClose={() => setAsking(false)}
         >
           <p>This changes the cluster at {location.host}, and may be permanent.</p>
+          {deletion && <LossNote loss={loss} />}
           {operationId === 'createKey' && !needsKey && <p>{FIRST_KEY_WARNING}</p>}
         </Confirm>
       )}
     </Dialog>
   )
+}
+
+function deletionBy(operationId: string, { params, body }: Call): Deletion | undefined {
+  if (operationId === 'deleteTopic') return { kind: 'topic' }
+  try {
+    const { config, beforeOffset } = JSON.parse(body as string) as { config?: object; beforeOffset: number }
+    if (operationId === 'trimPartition')
+      return { kind: 'trim', partition: Number(params?.['partition']), beforeOffset }
+    return operationId === 'alterTopic' && config ? { kind: 'settings', config } : undefined
+  } catch {
+    // The broker rejects a body that is not JSON.
+    return undefined
+  }
 }
 
 function FrameField({ onSend }: { onSend: (frame: string) => void }) {

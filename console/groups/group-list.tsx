@@ -5,7 +5,7 @@ import type { Schemas } from '../api/types.ts'
 import { CodeLine } from '../ui/controls.tsx'
 import { countText, decimalText, durationText, UNKNOWN } from '../ui/format.ts'
 import { PageHead } from '../ui/layout.tsx'
-import { groupLink, topicLink } from '../ui/links.ts'
+import { docsLink, groupLink, topicLink } from '../ui/links.ts'
 import { PAGE_SIZE, Pager, usePages } from '../ui/pager.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
@@ -162,7 +162,7 @@ function NoGroups({ topic = 'orders' }: { topic: string | undefined }) {
       </p>
       <CodeLine code={curlFor(`PUT /v1/topics/${topic}/groups/mailer`, { mode: 'queue' })} />
       <p class="muted">
-        <a href="/docs/groups">The manual</a> shows how to write a worker.
+        <a href={docsLink('groups')}>The manual</a> shows how to write a worker.
       </p>
     </Empty>
   )

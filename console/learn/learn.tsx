@@ -1,7 +1,7 @@
 import { useMemo, useRef } from 'preact/hooks'
 import { majority } from '../../src/types/majority.ts'
 import { MessageDiagram } from '../diagram/message-diagram.tsx'
-import { ReplayControls, useReplay } from '../diagram/replay.tsx'
+import { ReplayControls, useReplay, type Replay } from '../diagram/replay.tsx'
 import { hueOf } from '../ui/brokers.tsx'
 import { Button, CopyButton } from '../ui/controls.tsx'
 import { PageHead } from '../ui/layout.tsx'
@@ -49,7 +49,7 @@ function useLab(lesson: Lesson) {
   const link = fragment.value
   const run = useMemo(() => runLesson(lesson, link), [lesson, link])
   const scene = useMemo(() => sceneOfRun(run), [run])
-  const replay = useReplay(scene)
+  const replay = useReplay(scene, lesson.steps !== undefined && link === '' ? scene.fromMs : Infinity)
   const rewoundToMs = useRef<number>(undefined)
   const open = (text: string): void => go(location.pathname + (text && `#${text}`))
   const show = (situation: Situation): void => open(formatSituation(situation, usualSituation(lesson)))
@@ -91,20 +91,27 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
   const lab = useLab(lesson)
   const { scene, replay } = lab
   const hue = (broker: number): string => hueOf(broker, scene.brokers)
+  const steps = lab.isChanged || replay.atMs === Infinity ? undefined : lesson.steps
   return (
-    <div class="lesson">
+    <div class={steps ? 'lesson guided' : 'lesson'}>
       <div class="lesson-text">
         <div class="setting">
           <h2>{lesson.title}</h2>
           <Prose text={lesson.setting} />
         </div>
-        <div>
-          {lab.isChanged && !lesson.adjustable?.includes('size') && (
-            <p class="small faint">Before your changes:</p>
-          )}
-          <Prose text={lesson.story} />
-        </div>
-        <Question lesson={lesson} lab={lab} index={index} />
+        {steps ? (
+          <Guide steps={steps} replay={replay} />
+        ) : (
+          <>
+            <div>
+              {lab.isChanged && !lesson.adjustable?.includes('size') && (
+                <p class="small faint">Before your changes:</p>
+              )}
+              <Prose text={lesson.story} />
+            </div>
+            <Question lesson={lesson} lab={lab} index={index} />
+          </>
+        )}
       </div>
       <div class="lab">
         <div class="stage">
@@ -119,6 +126,7 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
             scene={scene}
             replay={replay}
             hue={hue}
+            isQuiet={steps !== undefined}
             label={`Messages between the brokers: ${lesson.title}`}
           />
         </div>
@@ -132,6 +140,31 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
           <Producer lab={lab} />
           <Network lab={lab} />
         </div>
+      </div>
+    </div>
+  )
+}
+
+function Guide({ steps, replay }: { steps: NonNullable<Lesson['steps']>; replay: Replay }) {
+  const at = steps.findIndex(([atMs]) => atMs >= replay.atMs)
+  const [nextMs] = steps[at + 1] ?? []
+  return (
+    <div class="question panel">
+      <p class="small faint">
+        Step {at + 1} of {steps.length}
+      </p>
+      <div role="status">
+        <Prose text={steps[at]![1]} />
+      </div>
+      <div class="row">
+        <Button look="primary" onClick={() => replay.seek(nextMs ?? Infinity)}>
+          {at === 0 ? 'Start' : nextMs === undefined ? 'Try it yourself' : 'Next step'}
+        </Button>
+        {nextMs !== undefined && (
+          <Button look="plain" onClick={() => replay.seek(Infinity)}>
+            Show all
+          </Button>
+        )}
       </div>
     </div>
   )

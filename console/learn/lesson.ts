@@ -9,6 +9,8 @@ export interface Lesson {
   readonly setting: string
   /** What happens in the diagram, as long as the reader has changed nothing. */
   readonly story: string
+  /** Guides a beginner through the diagram, which then starts empty. Each sentence is about the time up to its moment. */
+  readonly steps?: readonly (readonly [atMs: number, sentence: string])[]
   readonly size: number
   readonly quorum?: Situation['quorum']
   readonly adjustable?: readonly ('size' | 'quorum')[]

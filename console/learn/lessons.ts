@@ -8,9 +8,18 @@ const isChosen = (end: Snapshot, value: string): boolean => chosenIn(end).flat()
 const ELECT: Lesson = {
   title: 'Elect a leader',
   setting:
-    'Three servers, called **brokers**, each keep a copy of one **log**: a list of **records**, such as orders. **Paxos** keeps the copies equal, even if a broker crashes. One broker, the **leader**, decides what comes next. Press Replay to watch its election.',
+    'Three servers, called **brokers**, each keep a copy of one **log**: a list of **records**, such as orders. **Paxos** keeps the copies equal, even if a broker crashes.',
+  steps: [
+    [0, 'One broker, the **leader**, must decide what comes next in the log, and there is none yet.'],
+    [6, 'Broker 1 wants to lead, and gives this attempt a number, the **ballot** 1.1.1.'],
+    [10, 'It sends **prepare**, which asks the others to ignore all lower ballots from now on.'],
+    [16, 'Broker 2 writes that **promise** to its disk, so that a crash cannot make it forget.'],
+    [20, 'With this promise and its own, broker 1 has a **majority**, more than half, and so it leads.'],
+    [27, 'It **synchronizes** the others, its **followers**: it makes their logs equal to its own.'],
+    [40, 'The followers confirm that, and the cluster is ready for records.'],
+  ],
   story:
-    'Broker 1 wants to lead. It gives this attempt a number, the **ballot** 1.1.1, which compares like a version number. It sends **prepare**: “**Promise** to ignore all lower ballots, so that no earlier attempt can interfere.” Its own promise and that of broker 2 are a **majority**, more than half, so it leads. Then it **synchronizes** its **followers**: it makes their logs equal to its own. Why a majority? With fewer, two leaders could write different logs. If all had to answer, one crash would stop everything.',
+    'Broker 1 leads, because a **majority** has promised to ignore all lower ballots. Why a majority? With fewer, two leaders could write different logs. If all had to answer, one crash would stop everything.',
   size: 3,
   script: '',
   question: {

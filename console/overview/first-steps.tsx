@@ -5,7 +5,7 @@ import { curlOf } from '../../src/snippets/curl.ts'
 import { isLoggedIn, whyRefused } from '../api/caller.ts'
 import { api, send } from '../api/client.ts'
 import type { Cluster } from '../api/cluster-state.ts'
-import { currentBroker } from '../api/connection.ts'
+import { currentBroker, HOME } from '../api/connection.ts'
 import { curlFor } from '../api/curl.ts'
 import { useAction } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
@@ -88,7 +88,7 @@ function StoreStep({ isDev, isDone, onStored }: Omit<FirstStepsProps, 'state'> &
   const store = useAction(async () => {
     // Only `synod dev` is sure to create a topic at its first record.
     if (!isDev && !isDone) await api.PUT('/v1/topics/{topic}', { params: { path: { topic: TOPIC } } })
-    const response = await send(new Request(location.origin + call.path, call))
+    const response = await send(new Request(HOME.url + call.path, call))
     receipt.value = (await response.json()) as Schemas['Receipt']
     onStored()
   })

@@ -65,7 +65,7 @@ export function Leaders({ state, busiest }: { state: Cluster; busiest: readonly 
                     countText(partitionCount)
                   )}
                 </td>
-                <td class="wide-only">{values && <Spark values={values} />}</td>
+                <td class="wide-only">{values && <Spark values={values} frame={history} />}</td>
                 <td class={stats?.recordsPerSecond ? 'number' : 'number faint'}>
                   {decimalText(stats?.recordsPerSecond)}
                 </td>

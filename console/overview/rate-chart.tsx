@@ -3,8 +3,8 @@ import type { Cluster } from '../api/cluster-state.ts'
 import { isBrokerDown } from '../api/cluster.ts'
 import { useQuery } from '../api/hooks.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
-import { TimeChart } from '../ui/charts.tsx'
-import { decimalText, listText, plural } from '../ui/format.ts'
+import { Omitted, TimeChart } from '../ui/charts.tsx'
+import { decimalText, listText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { Loaded } from '../ui/states.tsx'
 import { pointedBroker } from './broker-table.tsx'
@@ -35,22 +35,22 @@ export function RateChart({ state, everyMs }: { state: Cluster; everyMs: number 
       <div class="rate-chart">
         <Loaded query={rates}>
           {(data) => {
-            const { series, gaps, ...frame } = rateSeries(data, nowMs, isBrokerDown)
+            const { series, ...frame } = rateSeries(data, nowMs, isBrokerDown)
             const words = series.map(({ name, values }) => `${decimalText(values.at(-1))} at broker ${name}`)
             return (
               <>
                 <TimeChart
                   {...frame}
-                  label={`Records per second, now ${listText(words) || '0'}`}
+                  label={`Records per second, now ${frame.timesMs.length === 0 ? 'unknown' : listText(words) || '0'}`}
                   unit="records/s"
-                  series={series.map(({ name, values }) => ({ hue: bandHue(name), values }))}
-                  events={[...gaps, ...failures]}
+                  series={series.map(({ name, values }) => ({
+                    hue: bandHue(name),
+                    name: `Broker ${name}`,
+                    values,
+                  }))}
+                  events={failures}
                 />
-                {data.missingPartitions > 0 && (
-                  <p class="small attention">
-                    This omits {plural(data.missingPartitions, 'partition')} whose brokers do not respond.
-                  </p>
-                )}
+                <Omitted partitions={data.missingPartitions} />
               </>
             )
           }}

@@ -198,6 +198,11 @@ const stalledDisk = brokerRule(
   ],
 )
 
+const shuttingDown = brokerRule(
+  ({ state }) => state === 'draining',
+  (brokers) => [`${subject(brokers, 'is', 'are')} shutting down.`, 'Other brokers take over as leaders.'],
+)
+
 const lagging = brokerRule(
   ({ laggingCount }) => laggingCount > 0,
   (brokers) => {
@@ -273,6 +278,7 @@ const RULES = [
   fenced,
   stalledDisk,
   fullDisk,
+  shuttingDown,
   lagging,
   operation,
   incomplete,

@@ -4,6 +4,7 @@ import { curlOf } from '../../src/snippets/curl.ts'
 import { inSyncNeeded } from '../../src/types/majority.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
+import { fullBrokers } from '../api/cluster.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'
 import { SERVED } from '../api/served.ts'
@@ -124,6 +125,7 @@ function MoveReplicas({
     body(api.GET('/v1/topics/{topic}', { params: { path: { topic: state.topic } }, signal })),
   ).data
   const spare = brokers.length - inSyncNeeded(brokers.length || 1, topic?.config.minInSync)
+  const isFull = brokers.length > 0 && brokers.every((id) => fullBrokers().includes(id))
   const move = async (): Promise<void> => {
     await body(
       api.PUT('/v1/topics/{topic}/partitions/{partition}/replicas', {
@@ -155,12 +157,16 @@ function MoveReplicas({
           </label>
         ))}
       </fieldset>
-      <p class={spare > 0 ? 'muted' : 'attention'} aria-live="polite">
+      <p class={spare > 0 && !isFull ? 'muted' : 'attention'} aria-live="polite">
         {brokers.length === 0
           ? 'Choose at least one broker.'
-          : spare > 0
-            ? `Writes continue while ${spare} of them ${spare === 1 ? 'is' : 'are'} down.`
-            : 'Writes stop as soon as one of these brokers is down.'}
+          : isFull
+            ? 'Writes stop, because the disks of these brokers are nearly full.'
+            : spare < 0
+              ? 'Writes stop, because the topic’s minInSync asks for more replicas.'
+              : spare > 0
+                ? `Writes continue while ${spare} of them ${spare === 1 ? 'is' : 'are'} down.`
+                : 'Writes stop as soon as one of these brokers is down.'}
       </p>
     </Confirm>
   )

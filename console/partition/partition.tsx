@@ -1,5 +1,6 @@
 import { useRef } from 'preact/hooks'
 import { api, body } from '../api/client.ts'
+import { fullBrokers } from '../api/cluster.ts'
 import { useQuery, type Query } from '../api/hooks.ts'
 import { countText, UNKNOWN } from '../ui/format.ts'
 import { Figures, PageHead, Section } from '../ui/layout.tsx'
@@ -96,9 +97,13 @@ function OnePartition({ topic, partition }: { topic: string; partition: number }
 }
 
 function PhaseCards({ state, slotsPerSecond }: { state: Paxos; slotsPerSecond: number | undefined }) {
+  const isFull = state.leader !== undefined && fullBrokers().includes(state.leader)
+  const refusal = isFull
+    ? `Stopped: the disk of broker ${state.leader} is nearly full, so it accepts no records.`
+    : undefined
   return (
     <ol class="phase-cards panel">
-      {phaseCards(state, slotsPerSecond).map(({ title, text, isActive }) => (
+      {phaseCards(state, slotsPerSecond, refusal).map(({ title, text, isActive }) => (
         <li class={isActive ? 'active' : ''}>
           <h2>
             {title}

@@ -33,10 +33,7 @@ export function reasonText({ reason, previous }: Leadership): string {
 export function storyText(story: Story, { leaderships, voters }: Paxos): string {
   if (story.type === 'slot') return slotText(story, voters.length)
   if (story.type === 'catch-up') return catchUpText(story)
-  return electionText(
-    story,
-    leaderships.find(({ ballot }) => ballot === story.ballot),
-  )
+  return electionText(story, leaderships)
 }
 
 /** Says which parts of the diagram were measured. */
@@ -59,7 +56,8 @@ function slotText(story: Story, voterCount: number): string {
   return `${chosen} Broker ${late.broker} followed ${durationText(late.ms)} later, and the producer did not wait for it.`
 }
 
-function electionText({ ballot, events }: Story, leadership: Leadership | undefined): string {
+function electionText({ ballot, events }: Story, leaderships: readonly Leadership[]): string {
+  const leadership = leaderships.find((each) => each.ballot === ballot)
   const leader = leaderOf(ballot)
   const won = events.find((event) => event.kind === 'role' && event.role === 'leader')
   const promises = events
@@ -75,7 +73,12 @@ function electionText({ ballot, events }: Story, leadership: Leadership | undefi
   if (leadership === undefined) return `Broker ${leader} was elected in ballot ${ballot}${support}.`
   const { leaderlessMs, previous } = leadership
   const when = leaderlessMs === undefined ? '' : ` ${durationText(leaderlessMs)} later`
-  const kept = previous === undefined ? '' : ' No acknowledged record was lost.'
+  // A recovery from a lost majority can lose records. It begins a new configuration, which is the first part of a ballot.
+  const configuration = ballot.slice(0, ballot.indexOf('.') + 1)
+  const isContinued =
+    configuration === '1.' ||
+    leaderships.some((each) => each.ballot.startsWith(configuration) && each.since < leadership.since)
+  const kept = previous === undefined || !isContinued ? '' : ' No acknowledged record was lost.'
   return `${reasonText(leadership)}, and broker ${leader} was elected${when}${support}.${kept}`
 }
 
@@ -89,7 +92,7 @@ function catchUpText({ replica, slot = 1, events }: Story): string {
   if (received.some(({ message }) => message === 'syncReset'))
     return `The entries that broker ${replica} lacked were already deleted, so it started from a checkpoint. That took ${took}.`
   if (count <= 0) return `Broker ${replica} joined the current ballot in ${took}. It had missed no entries.`
-  return `Broker ${replica} was ${plural(count, 'slot')} behind, and caught up in ${took}. Writes continued.`
+  return `Broker ${replica} was ${plural(count, 'slot')} behind, and caught up in ${took}.`
 }
 
 export interface PhaseCard {
@@ -98,8 +101,8 @@ export interface PhaseCard {
   readonly isActive: boolean
 }
 
-/** What each phase of the protocol is doing now. */
-export function phaseCards(state: Paxos, slotsPerSecond: number | undefined): PhaseCard[] {
+/** What each phase of the protocol is doing now. `refusal` says why the leader accepts no records, if it does not. */
+export function phaseCards(state: Paxos, slotsPerSecond: number | undefined, refusal?: string): PhaseCard[] {
   const { leader, ballot, replicas, voters } = state
   const card = (title: string, text: string, isActive = false) => ({ title, text, isActive })
   if (leader === undefined) {
@@ -145,7 +148,7 @@ export function phaseCards(state: Paxos, slotsPerSecond: number | undefined): Ph
       'Promise',
       `Ran once, when broker ${leader} was elected. A majority promised to ignore every ballot below ${ballot}, so no earlier leader can get anything chosen.`,
     ),
-    card('Accept', accept, true),
+    card('Accept', refusal ?? accept, refusal === undefined && inSync >= state.inSyncNeeded),
     card(
       'Synchronize',
       synchronize.join(' ') || 'Nothing to do: all replicas are in sync.',

@@ -9,7 +9,6 @@ import type { Problem, Schemas } from '../api/types.ts'
 import { Button, CodeLine, Field } from '../ui/controls.tsx'
 import { Confirm, Dialog } from '../ui/dialog.tsx'
 import { PageHead } from '../ui/layout.tsx'
-import { ROOT } from '../ui/links.ts'
 import { ProblemNote } from '../ui/states.tsx'
 
 /** The user's name, or a way to log in. A cluster without keys needs neither. */
@@ -82,8 +81,8 @@ export function LoginForm({ problem, wanted, onDone }: LoginProps) {
   if (currentBroker.value !== HOME)
     return (
       <p>
-        A login counts only at one broker. <a href={url + ROOT}>Open the console of broker {id}</a> and log in
-        there.
+        A login counts only at one broker. <a href={`${url}/console/`}>Open the console of broker {id}</a> and
+        log in there.
       </p>
     )
   const submit = (event: Event): void => {

@@ -4,7 +4,9 @@ import { useErrorBoundary } from 'preact/hooks'
 import { needsLogin } from '../api/caller.ts'
 import { problemIn } from '../api/client.ts'
 import { currentBroker, HOME, isOffline } from '../api/connection.ts'
+import { PREFIX } from '../api/prefix.ts'
 import { isSocketDown } from '../api/streams.ts'
+import { lastingDialog } from '../ui/dialog.tsx'
 import { PageHead } from '../ui/layout.tsx'
 import { ROOT } from '../ui/links.ts'
 import { path, type ScreenProps } from '../ui/router.ts'
@@ -29,6 +31,7 @@ export function App() {
         <ConnectionLine />
         <CurrentScreen key={path.value} />
       </main>
+      {lastingDialog.value}
     </>
   )
 }
@@ -85,7 +88,7 @@ function NotLoaded() {
     <PageHead
       title="This page could not be loaded"
       lead={
-        <a href={url + path.value} target="_self">
+        <a href={url + path.value.slice(PREFIX.length)} target="_self">
           Load it from broker {id}
         </a>
       }

@@ -1,4 +1,5 @@
 // These screens load as one file, because small files compress badly.
+export { Access } from '../access/access.tsx'
 export { Broker } from '../brokers/broker.tsx'
 export { BrokerList } from '../brokers/broker-list.tsx'
 export { Group } from '../groups/group.tsx'

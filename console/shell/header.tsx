@@ -6,6 +6,7 @@ import { toggleTheme } from '../ui/preferences.ts'
 import { path } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Account } from './account.tsx'
+import { ClusterName } from './cluster-name.tsx'
 import { Finder } from './finder.tsx'
 import { addGlobalShortcuts, KeyboardHelp } from './keyboard.tsx'
 import { sectionOf, SECTIONS } from './sections.ts'
@@ -21,18 +22,19 @@ export function Header() {
       <button class="button skip-link" onClick={() => document.querySelector('main')?.focus()}>
         Skip to the content
       </button>
-      <a class="logo" href={ROOT}>
+      <a class="logo" href={ROOT} aria-label="Synod">
         <Logo />
-        Synod
+        <span class="roomy-only">Synod</span>
       </a>
+      <ClusterName />
       <nav aria-label="Main">
         {SECTIONS.map((section) => (
           <a href={section.href} aria-current={section === sectionOf(path.value) ? 'page' : undefined}>
             <span class="phone-only">
               <Icon name={section.icon} size={20} />
             </span>
-            <span class="phone-only">{section.short}</span>
-            <span class="wide-only">{section.name}</span>
+            <span class="tight-only">{section.short}</span>
+            <span class="roomy-only">{section.name}</span>
           </a>
         ))}
       </nav>

@@ -23,6 +23,7 @@ export const SCREENS: readonly Screen[] = [
   { path: /^groups\/([^/]+)\/([^/]+)$/, load: async () => (await clusterScreens()).Group },
   { path: /^brokers$/, load: async () => (await clusterScreens()).BrokerList },
   { path: /^brokers\/(\d+)$/, load: async () => (await clusterScreens()).Broker },
+  { path: /^access(?:\/(issuers|audit))?$/, load: async () => (await clusterScreens()).Access },
   {
     path: /^login\/([^/]+)$/,
     isStandalone: true,

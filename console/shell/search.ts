@@ -1,7 +1,8 @@
 import type { SearchEntry } from '../../src/gateway/docs/site/search-entry.ts'
 import { api, body } from '../api/client.ts'
+import { PREFIX } from '../api/prefix.ts'
 import { SERVED } from '../api/served.ts'
-import { brokerLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
+import { brokerLink, docsLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
 import { rankDocs } from './rank-docs.ts'
 import { SECTIONS } from './sections.ts'
 
@@ -63,14 +64,16 @@ let index: Promise<SearchEntry[]> | undefined
 /** The index is loaded at the first search, and again if that has failed. */
 async function searchDocs(text: string): Promise<Match[]> {
   if (text === '') return []
-  index ??= fetch('/docs/search.json').then((response) => (response.ok ? response.json() : Promise.reject()))
+  index ??= fetch(docsLink('search.json')).then((response) =>
+    response.ok ? response.json() : Promise.reject(),
+  )
   const entries = await index.catch(() => void (index = undefined))
   return rankDocs(entries ?? [], text)
     .slice(0, DOCS_MAX)
     .map(({ entry: { kind, title, context, href }, excerpt }) =>
       kind === 'Manual'
-        ? { kind: context, title, href, detail: excerpt }
-        : { kind, title, href, detail: context },
+        ? { kind: context, title, href: PREFIX + href, detail: excerpt }
+        : { kind, title, href: PREFIX + href, detail: context },
     )
 }
 

@@ -4,14 +4,17 @@ import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'
+import { clusterNowMs } from '../ui/clock.ts'
 import { Confirm } from '../ui/dialog.tsx'
 import { countText } from '../ui/format.ts'
 import { ROOT } from '../ui/links.ts'
+import { loweredLimits } from '../ui/loss.ts'
+import { LossNote, needsName, useLoss } from '../ui/loss-note.tsx'
 import { go } from '../ui/router.ts'
 import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { PartitionsField } from './create-topic.tsx'
-import { contentsText, warningOf } from './sentences.ts'
+import { warningOf } from './sentences.ts'
 import type { LoadedTopic } from './use-topic.ts'
 
 interface ChangeProps {
@@ -23,18 +26,24 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: ke
   const before = topic.config[name]
   const [value, setValue] = useState<SettingValue>(before)
   const isChanged = value !== before && mistakeIn(name, value) === undefined
-  const warning = isChanged && warningOf(topic.config, { ...topic.config, [name]: value })
+  const config = { [name]: isChanged ? value : before }
+  const after = { ...topic.config, ...config }
+  const warning = warningOf(topic.config, after)
+  const deletes = loweredLimits(topic.config, after) !== undefined
+  const loss = useLoss(topic.name, deletes ? { kind: 'settings', config } : undefined, clusterNowMs)
   return (
     <Patch
-      title={`Change ${name}`}
+      title={`Change ${name} of ${topic.name}`}
       verb="Change"
       topic={topic}
-      change={{ config: { [name]: isChanged ? value : before } }}
+      change={{ config }}
+      name={deletes && needsName(loss) ? topic.name : undefined}
       isInvalid={!isChanged}
       onClose={onClose}
     >
       <SettingEditor name={name} before={before} value={value} onChange={setValue} />
-      {warning && (
+      {deletes && <LossNote loss={loss}>{warning}</LossNote>}
+      {warning && !deletes && (
         <p class="note attention" role="alert">
           {warning}
         </p>
@@ -70,6 +79,7 @@ export function AddPartitions({ topic, onClose }: ChangeProps) {
 
 export function DeleteTopic({ topic, onClose }: ChangeProps) {
   const { name, etag } = topic
+  const loss = useLoss(name, { kind: 'topic' }, clusterNowMs)
   const remove = async (): Promise<void> => {
     await api.DELETE('/v1/topics/{topic}', {
       params: { path: { topic: name }, header: { 'if-match': etag } },
@@ -86,9 +96,9 @@ export function DeleteTopic({ topic, onClose }: ChangeProps) {
       act={remove}
       onClose={onClose}
     >
-      <p>
-        This deletes <b>{contentsText(topic)}</b>, and all consumer groups of the topic. It cannot be undone.
-      </p>
+      <LossNote loss={loss}>
+        The topic and its consumer groups are deleted too. This cannot be undone.
+      </LossNote>
     </Confirm>
   )
 }

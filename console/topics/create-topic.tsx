@@ -3,7 +3,7 @@ import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME, TOPIC_NAME_HINT } from '../../src
 import { caller } from '../api/caller.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
-import { Button, Field } from '../ui/controls.tsx'
+import { Button, Field, TextField } from '../ui/controls.tsx'
 import { Confirm } from '../ui/dialog.tsx'
 import { Icon } from '../ui/icon.tsx'
 import { topicLink } from '../ui/links.ts'
@@ -44,24 +44,14 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       act={create}
       onClose={onClose}
     >
-      <Field label="Name">
-        <input
-          class="input mono"
-          autofocus
-          autocomplete="off"
-          autocapitalize="off"
-          spellcheck={false}
-          placeholder={EXAMPLE_NAME}
-          aria-invalid={topic !== '' && !isName}
-          value={topic}
-          onInput={(event) => setTopic(event.currentTarget.value.trim())}
-        />
-      </Field>
-      {topic !== '' && !isName && (
-        <p class="small trouble" role="alert">
-          {TOPIC_NAME_HINT}
-        </p>
-      )}
+      <TextField
+        label="Name"
+        autofocus
+        placeholder={EXAMPLE_NAME}
+        mistake={topic !== '' && !isName && TOPIC_NAME_HINT}
+        value={topic}
+        onChange={setTopic}
+      />
       <PartitionsField
         min={1}
         hint="Records are ordered within each one. You can add more later."

@@ -3,8 +3,8 @@ import type { Schemas } from '../api/types.ts'
 import { BrokerMark, hueOf } from '../ui/brokers.tsx'
 import { bytesText, countText, UNKNOWN } from '../ui/format.ts'
 import { partitionLink } from '../ui/links.ts'
+import { recordsIn } from '../ui/loss.ts'
 import { PAGE_SIZE, Pager } from '../ui/pager.tsx'
-import { recordsIn } from './sentences.ts'
 
 export function Partitions({ topic: { name, partitions } }: { topic: Schemas['Topic'] }) {
   const [page, setPage] = useState(0)

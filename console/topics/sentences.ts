@@ -1,18 +1,9 @@
+import { inSyncNeeded } from '../../src/types/majority.ts'
 import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
+import { limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'
 import { amountText } from '../ui/settings/units.ts'
-
-type Partition = Schemas['Partition']
-
-/** The limits at which a topic deletes its oldest records. */
-function limitsOf({ cleanup, retentionMs, retentionBytes, onFull }: TopicConfig) {
-  const trims = cleanup !== 'none'
-  return {
-    ageMs: (trims ? retentionMs : null) ?? Infinity,
-    bytes: (trims && onFull === 'trim' ? retentionBytes : null) ?? Infinity,
-  }
-}
 
 /** forever, 7 days, 1 GB, or 7 days or 1 GB */
 export function retentionText(config: TopicConfig): string {
@@ -26,25 +17,21 @@ export function retentionText(config: TopicConfig): string {
 
 /** What a change would destroy or stop, if anything. */
 export function warningOf(before: TopicConfig, after: TopicConfig): string | undefined {
-  const [old, { ageMs, bytes }] = [limitsOf(before), limitsOf(after)]
   if (after.closed && !before.closed) return 'Producers will get the error topic-closed. Reads continue.'
+  const lowered = loweredLimits(before, after)
+  if (lowered === undefined) return undefined
+  const { ageMs, bytes } = lowered
   const deleted = [
-    ...(ageMs < old.ageMs ? [`older than ${amountText('retentionMs', ageMs)}`] : []),
-    ...(bytes < old.bytes
+    ...(ageMs < Infinity ? [`older than ${amountText('retentionMs', ageMs)}`] : []),
+    ...(bytes < Infinity
       ? [`beyond the newest ${amountText('retentionBytes', bytes)} of each partition`]
       : []),
   ]
-  return deleted.length === 0
-    ? undefined
-    : `Records ${deleted.join(' or ')} will be deleted. This cannot be undone.`
-}
-
-export function recordsIn({ logStart, highWatermark }: Partition): number | undefined {
-  return logStart === undefined || highWatermark === undefined ? undefined : highWatermark - logStart
+  return `Records ${deleted.join(' or ')} will be deleted. This cannot be undone.`
 }
 
 /** 25,473 records in 6 partitions, 2.7 MB */
-export function contentsText({ partitions }: Schemas['Topic']): string {
+function contentsText({ partitions }: Schemas['Topic']): string {
   const where = plural(partitions.length, 'partition')
   if (partitions.some((partition) => recordsIn(partition) === undefined)) return where
   const records = partitions.reduce((sum, partition) => sum + recordsIn(partition)!, 0)
@@ -59,13 +46,26 @@ export function summaryOf(topic: Schemas['Topic']): string {
   return `${contentsText(topic)}, ${kept}.${topic.config.closed ? ' The topic is closed to new records.' : ''}`
 }
 
-export function leaderlessText({ partitions }: Schemas['Topic']): string | undefined {
-  const numbers = partitions.flatMap(({ leader, partition }) =>
-    leader === undefined ? [String(partition)] : [],
-  )
-  if (numbers.length === 0) return undefined
-  if (numbers.length === 1) return `Partition ${numbers[0]} has no leader, so it accepts no records.`
-  const which =
-    numbers.length > 3 ? `${countText(numbers.length)} partitions` : `Partitions ${listText(numbers)}`
-  return `${which} have no leader, so they accept no records.`
+/** Which partitions accept no records, and why. `full` lists the brokers whose disks are nearly full. */
+export function stoppedText(
+  { partitions, config }: Schemas['Topic'],
+  full: readonly string[],
+): string | undefined {
+  const bytesMax = (config.onFull === 'reject' ? config.retentionBytes : null) ?? Infinity
+  const causeOf = ({ leader, replicas, inSync, sizeBytes = 0 }: Schemas['Partition']): string | undefined => {
+    if (leader === undefined) return 'no leader'
+    if (inSync !== undefined && inSync.length < inSyncNeeded(replicas.length, config.minInSync))
+      return 'too few replicas in sync'
+    if (full.includes(leader)) return 'a leader whose disk is nearly full'
+    return sizeBytes >= bytesMax ? 'reached retentionBytes' : undefined
+  }
+  const causes = [...new Set(partitions.flatMap((partition) => causeOf(partition) ?? []))]
+  const sentences = causes.map((cause) => {
+    const numbers = partitions.flatMap((each) => (causeOf(each) === cause ? String(each.partition) : []))
+    if (numbers.length === 1) return `Partition ${numbers[0]} has ${cause}, so it accepts no records.`
+    const which =
+      numbers.length > 3 ? `${countText(numbers.length)} partitions` : `Partitions ${listText(numbers)}`
+    return `${which} have ${cause}, so they accept no records.`
+  })
+  return sentences.join(' ') || undefined
 }

@@ -44,7 +44,7 @@ export function TopicTable({ topics }: { topics: readonly Schemas['TopicSummary'
               <td class="leaders">
                 <LeaderCells topic={name} leaders={stats?.leaders ?? []} cellsMax={10} />
               </td>
-              <td class="wide-only">{values && <Spark values={values} width={120} />}</td>
+              <td class="wide-only">{values && <Spark values={values} frame={history} width={120} />}</td>
               <td class={stats?.recordsPerSecond ? 'number' : 'number faint'}>
                 {decimalText(stats?.recordsPerSecond)}
               </td>

@@ -1,4 +1,5 @@
 import type { ComponentType } from 'preact'
+import { fullBrokers } from '../api/cluster.ts'
 import { TopicGroups } from '../groups/group-list.tsx'
 import { Produce } from '../records/produce/produce.tsx'
 import { Records } from '../records/records.tsx'
@@ -7,7 +8,7 @@ import { ROOT, topicLink } from '../ui/links.ts'
 import { view, type ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
 import { Partitions } from './partitions.tsx'
-import { leaderlessText, summaryOf } from './sentences.ts'
+import { stoppedText, summaryOf } from './sentences.ts'
 import { Settings } from './settings.tsx'
 import { useTopic, type LoadedTopic } from './use-topic.ts'
 
@@ -57,7 +58,7 @@ function Summary({ topic }: { topic: LoadedTopic }) {
   return (
     <>
       <span class="trouble" role="status">
-        {leaderlessText(topic)}
+        {stoppedText(topic, fullBrokers())}
       </span>{' '}
       {summaryOf(topic)}
     </>

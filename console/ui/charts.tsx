@@ -1,10 +1,14 @@
-import { countText, durationText } from './format.ts'
+import { useState } from 'preact/hooks'
+import { ageTicks, labelWidth, placeLabels, valueTicks } from './chart-scale.ts'
+import { countText, decimalText, plural } from './format.ts'
+import { shortTimeText } from './time.ts'
 import { useWidth } from './use-width.ts'
 
-const TOP = 16
+const TOP = 26
 const AXIS = 22
-/** The room that the label of an event needs. */
-const LABEL_WIDTH = 110
+/** An event counts as pointed at within this distance. */
+const NEAR = 12
+const READOUT_ROWS_MAX = 6
 
 const pathOf = (points: readonly (readonly [number, number])[]): string =>
   points.map(([x, y]) => `${x.toFixed(1)},${y.toFixed(1)}`).join('L')
@@ -18,69 +22,105 @@ export function Meter({ share, look = '' }: { share: number; look?: string }) {
   )
 }
 
+interface Frame {
+  fromMs: number
+  toMs: number
+  timesMs: readonly number[]
+}
+
 /** A small curve without axes, for a table row that also shows the current value. */
 export function Spark({
   values,
+  frame,
   width = 96,
   height = 22,
 }: {
   values: readonly number[]
+  /** The times of the values. Without it, they fill the width. */
+  frame?: Frame | undefined
   width?: number
   height?: number
 }) {
   const max = Math.max(...values) || 1
-  const shown = values.length < 2 ? [0, 0] : values
-  const points = shown.map(
-    (value, at) => [(at / (shown.length - 1)) * width, height - 2 - (value / max) * (height - 4)] as const,
+  const shareOf = (at: number): number =>
+    frame ? (frame.timesMs[at]! - frame.fromMs) / (frame.toMs - frame.fromMs) : at / (values.length - 1)
+  const points = values.map(
+    (value, at) => [Math.max(0, shareOf(at)) * width, height - 2 - (value / max) * (height - 4)] as const,
   )
   return (
     <svg class="spark" width={width} height={height} aria-hidden="true">
-      <path d={`M${pathOf(points)}`} />
+      {values.length > 1 && <path d={`M${pathOf(points)}`} />}
     </svg>
   )
 }
 
-interface TimeChartProps {
+interface TimeChartProps extends Frame {
   /** The picture in words, for screen readers. */
   label: string
   unit: string
-  fromMs: number
-  toMs: number
-  timesMs: readonly number[]
   /** Stacked, the first on top. Each has one value per time. `hue` is a class from `hueOf`. */
-  series: readonly { readonly hue: string; readonly values: readonly number[] }[]
+  series: readonly { readonly hue: string; readonly name?: string; readonly values: readonly number[] }[]
   events?: readonly { readonly atMs: number; readonly text: string }[]
+  /** Nothing is known of the time before this. It is shaded, because an empty chart would mean zero. */
+  knownFromMs?: number | undefined
   height?: number
 }
 
-/** Stacked areas from zero, ending at the present. */
-export function TimeChart({
-  label,
-  unit,
-  fromMs,
-  toMs,
-  timesMs,
-  series,
-  events = [],
-  height = 180,
-}: TimeChartProps) {
+/** Stacked areas from zero, ending at the present. It shows the values under the pointer. */
+export function TimeChart(props: TimeChartProps) {
+  const {
+    label,
+    unit,
+    fromMs,
+    toMs,
+    timesMs,
+    series,
+    events = [],
+    knownFromMs = fromMs,
+    height = 180,
+  } = props
   const [ref, width] = useWidth()
+  const [pointerX, setPointerX] = useState<number>()
   const bottom = height - AXIS
   const sumsFrom = (first: number) =>
     timesMs.map((_, at) => series.slice(first).reduce((sum, { values }) => sum + (values[at] ?? 0), 0))
-  const max = roundUp(Math.max(1, ...sumsFrom(0)))
-  const x = (ms: number): number => Math.max(0, Math.min(1, (ms - fromMs) / (toMs - fromMs))) * width
-  const lineOf = (first: number) =>
-    sumsFrom(first).map((sum, at) => [x(timesMs[at] ?? 0), bottom - (sum / max) * (bottom - TOP)] as const)
-  const steps = width < 600 ? 3 : 5
-  const shownEvents = events.filter(({ atMs }) => atMs >= fromMs).toSorted((a, b) => a.atMs - b.atMs)
+  const ticks = valueTicks(Math.max(0, ...sumsFrom(0)))
+  const max = ticks.at(-1)!
+  const left = Math.ceil(labelWidth(countText(max))) + 8
+  const x = (ms: number): number =>
+    left + Math.max(0, Math.min(1, (ms - fromMs) / (toMs - fromMs))) * Math.max(0, width - left)
+  const y = (value: number): number => bottom - (value / max) * (bottom - TOP)
+  const lineOf = (first: number) => sumsFrom(first).map((sum, at) => [x(timesMs[at] ?? 0), y(sum)] as const)
+  const marks = events.filter(({ atMs }) => atMs >= fromMs).map(({ atMs, text }) => ({ x: x(atMs), text }))
+  const point = ({ clientX }: PointerEvent) =>
+    setPointerX(clientX - ref.current!.getBoundingClientRect().left)
   return (
-    <div class="time-chart" ref={ref}>
+    <div
+      class="time-chart"
+      ref={ref}
+      onPointerMove={point}
+      onPointerDown={point}
+      // A finger leaves as soon as it is lifted, and would take the values with it.
+      onPointerLeave={({ pointerType }) => pointerType === 'mouse' && setPointerX(undefined)}
+    >
       <svg width="100%" height={height} role="img" aria-label={label}>
-        <path class="grid" d={`M0 ${TOP}H${width}M0 ${bottom}H${width}`} />
-        <text y={TOP - 6}>
-          {countText(max)} {max === 1 ? unit.replace(/s\b/, '') : unit}
-        </text>
+        {knownFromMs > fromMs && (
+          <rect class="unknown" x={left} y={TOP} width={x(knownFromMs) - left} height={bottom - TOP} />
+        )}
+        <text y={10}>{unit}</text>
+        {ticks.map((tick) => (
+          <>
+            <path class="grid" d={`M${left} ${y(tick)}H${width}`} />
+            <text x={left - 8} y={y(tick) + 4} text-anchor="end">
+              {countText(tick)}
+            </text>
+          </>
+        ))}
+        {x(knownFromMs) - left > labelWidth('not recorded') && (
+          <text x={(left + x(knownFromMs)) / 2} y={bottom - 8} text-anchor="middle">
+            not recorded
+          </text>
+        )}
         {timesMs.length > 0 &&
           series.map(({ hue }, index) => (
             <g class={hue}>
@@ -88,36 +128,81 @@ export function TimeChart({
               <path class="line" d={`M${pathOf(lineOf(index))}`} />
             </g>
           ))}
-        {shownEvents.map(({ atMs, text }, index) => (
-          <g class="event">
-            <path d={`M${x(atMs)} 2V${bottom}`} />
-            {/* The label is left of its line, so it needs room after the previous line and the unit. */}
-            {x(atMs) - Math.max(LABEL_WIDTH, x(shownEvents[index - 1]?.atMs ?? fromMs)) > LABEL_WIDTH ||
-            (index === shownEvents.length - 1 && x(atMs) > 2 * LABEL_WIDTH) ? (
-              <text x={x(atMs) - 6} y={TOP - 6} text-anchor="end">
-                {text}
-              </text>
-            ) : (
-              <title>{text}</title>
-            )}
-          </g>
-        ))}
-        {Array.from({ length: steps + 1 }, (_, step) => (
+        <g class="event">
+          {marks.map((mark) => (
+            <path d={`M${mark.x} 15V${bottom}`} />
+          ))}
+          {placeLabels(marks, labelWidth(unit) + NEAR, width).map((placed) => (
+            <text x={placed.x + labelWidth(placed.text) / 2} y={10} text-anchor="middle">
+              {placed.text}
+            </text>
+          ))}
+        </g>
+        {ageTicks(toMs - fromMs, width - left).map(({ ageMs, text }) => (
           <text
-            x={(step / steps) * width}
-            y={height - 4}
-            text-anchor={step === 0 ? 'start' : step === steps ? 'end' : 'middle'}
+            x={x(toMs - ageMs)}
+            y={height - 3}
+            text-anchor={
+              ageMs === 0 ? 'end' : x(toMs - ageMs) < left + labelWidth(text) / 2 ? 'start' : 'middle'
+            }
           >
-            {step === steps ? 'now' : `${durationText((toMs - fromMs) * (1 - step / steps))} ago`}
+            {text}
           </text>
         ))}
       </svg>
+      {pointerX !== undefined && (
+        <Readout
+          {...props}
+          {...{ x, pointerX, width }}
+          near={marks.filter((mark) => Math.abs(mark.x - pointerX) < NEAR)}
+        />
+      )}
     </div>
   )
 }
 
-/** The next of 1, 2, 3, 5, 8 and their multiples of ten. */
-function roundUp(value: number): number {
-  const scale = 10 ** Math.floor(Math.log10(value))
-  return ([1, 2, 3, 5, 8].find((step) => step * scale >= value) ?? 10) * scale
+/** Goes below a chart whose sums lack some partitions. */
+export function Omitted({ partitions }: { partitions: number }) {
+  if (partitions === 0) return null
+  return (
+    <p class="small attention">This omits {plural(partitions, 'partition')} whose brokers do not respond.</p>
+  )
+}
+
+interface ReadoutProps extends TimeChartProps {
+  x: (ms: number) => number
+  pointerX: number
+  width: number
+  near: readonly { readonly text: string }[]
+}
+
+function Readout({ fromMs, timesMs, series, unit, x, pointerX, width, near }: ReadoutProps) {
+  const distances = timesMs.map((ms) => (ms < fromMs ? Infinity : Math.abs(x(ms) - pointerX)))
+  const at = distances.indexOf(Math.min(...distances))
+  const atMs = timesMs[at]
+  // Left of the first point there is no value, and the nearest one would pass for it.
+  if (atMs === undefined || pointerX < x(timesMs[0]!) - NEAR) return null
+  const rows = series.map((each) => ({ ...each, value: each.values[at] ?? 0 }))
+  const largest = rows.toSorted((a, b) => b.value - a.value).slice(0, READOUT_ROWS_MAX)
+  return (
+    <div class={x(atMs) > width / 2 ? 'readout leftwards' : 'readout'} style={{ left: `${x(atMs)}px` }}>
+      <div class="panel small" role="tooltip">
+        <p class="faint">{shortTimeText(atMs)}</p>
+        <b>
+          {decimalText(rows.reduce((sum, { value }) => sum + value, 0))} {unit}
+        </b>
+        {rows.length > 1 &&
+          rows
+            .filter((row) => largest.includes(row))
+            .map(({ hue, name, value }) => (
+              <p class={`part ${hue}`}>
+                {name} <span>{decimalText(value)}</span>
+              </p>
+            ))}
+        {near.slice(-READOUT_ROWS_MAX).map(({ text }) => (
+          <p class="trouble">{text}</p>
+        ))}
+      </div>
+    </div>
+  )
 }

@@ -122,6 +122,41 @@ export function Field({
   )
 }
 
+interface TextFieldProps {
+  autofocus?: boolean
+  placeholder: string
+  label: string
+  hint?: string
+  /** What is wrong with the value, if anything. */
+  mistake?: string | false | undefined
+  value: string
+  onChange: (value: string) => void
+}
+
+/** A field for a name, which has no spaces. */
+export function TextField({ label, hint = '', mistake, onChange, ...rest }: TextFieldProps) {
+  return (
+    <div class="field">
+      <Field label={label} hint={hint}>
+        <input
+          class="input mono"
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          aria-invalid={Boolean(mistake)}
+          onInput={(event) => onChange(event.currentTarget.value.trim())}
+          {...rest}
+        />
+      </Field>
+      {mistake && (
+        <p class="small trouble" role="alert">
+          {mistake}
+        </p>
+      )}
+    </div>
+  )
+}
+
 /** A command to copy. With one text per language, the user's choice applies everywhere. */
 export function CodeLine({ code }: { code: string | Readonly<Record<string, string>> }) {
   if (typeof code === 'string')

@@ -1,8 +1,14 @@
+import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { clusterName } from '../api/cluster-name.ts'
 import { useAction } from '../api/hooks.ts'
 import { Button, CodeLine, Field } from './controls.tsx'
+import { Icon } from './icon.tsx'
 import { ProblemNote } from './states.tsx'
+
+/** A dialog that must outlast its screen, which the end of a login or the Back button would remove. */
+export const lastingDialog = signal<ComponentChildren>(undefined)
 
 interface DialogProps {
   label: string
@@ -64,6 +70,18 @@ interface ConfirmProps {
   onClose: () => void
 }
 
+/** Names the cluster, because the dialog covers the header, and the user may have several clusters open. */
+export function DialogHead({ title }: { title: string }) {
+  return (
+    <div class="dialog-head">
+      <h2>{title}</h2>
+      <p>
+        <Icon name="server" size={14} /> Cluster <b>{clusterName.value}</b>
+      </p>
+    </div>
+  )
+}
+
 /** Shows a change before it is sent. */
 export function Confirm({
   title,
@@ -85,13 +103,15 @@ export function Confirm({
   return (
     <Dialog label={title} isBusy={action.isRunning} onClose={onClose}>
       <form class="stack" onSubmit={submit}>
-        <h2>{title}</h2>
+        <DialogHead title={title} />
         {children}
         {name !== undefined && (
           <Field label={`Type ${name} to confirm`}>
             <input
               class="input mono"
               autofocus
+              autocapitalize="off"
+              spellcheck={false}
               autocomplete="off"
               value={typed}
               onInput={(event) => setTyped(event.currentTarget.value)}
@@ -104,7 +124,7 @@ export function Confirm({
           <Button
             type="submit"
             look={name === undefined ? 'primary' : 'primary danger'}
-            disabled={isInvalid || typed !== (name ?? '')}
+            disabled={isInvalid || (name !== undefined && typed !== name)}
             aria-disabled={action.isRunning}
           >
             {verb}

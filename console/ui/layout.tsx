@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
+import { clusterName } from '../api/cluster-name.ts'
 
 interface PageHeadProps {
   title: string
@@ -12,7 +13,8 @@ interface PageHeadProps {
 }
 
 export function PageHead({ title, trail = [], lead, children }: PageHeadProps) {
-  const tabTitle = [title, ...trail.map(([text]) => text).reverse(), 'Synod'].join(' · ')
+  // A narrow tab shows only the first word.
+  const tabTitle = [clusterName.value, title, ...trail.map(([text]) => text).reverse(), 'Synod'].join(' · ')
   useEffect(() => void (document.title = tabTitle), [tabTitle])
   return (
     <div class="page-head">

@@ -1,4 +1,6 @@
-export const ROOT = '/console/'
+import { PREFIX } from '../api/prefix.ts'
+
+export const ROOT = `${PREFIX}/console/`
 
 /** The state of a screen, such as its filter. It goes into the fragment, which no server or proxy sees. */
 export type View = Readonly<Record<string, string | number | undefined>>
@@ -22,4 +24,6 @@ export const partitionLink = (topic: string, partition: number, view: View = {})
 export const recordLink = (topic: string, partition: number | string, offset: number | string): string =>
   topicLink(topic, { at: `${partition}:${offset}` })
 export const groupLink = (topic: string, group: string): string => link({}, 'groups', topic, group)
+/** A page of the manual, such as `groups#retries`. */
+export const docsLink = (page: string): string => `${PREFIX}/docs/${page}`
 export const brokerLink = (broker: string | number): string => link({}, 'brokers', broker)

@@ -21,19 +21,19 @@ export function rateSeries(
   const firstBusy = steps.find((step) => rates.series.some(({ values }) => values[step]! > 0))
   const ageMs = firstBusy === undefined ? 0 : nowMs - middleOf(Math.max(firstBusy - 1, firstKnown))
   const fromMs = nowMs - windowFor(ageMs)
-  const gapMs = Math.min(nowMs, middleOf(Math.ceil(firstKnown)))
+  // The current rate reaches back over the last complete step.
+  const isCurrentKnown = Date.parse(rates.completeFrom) <= Date.parse(rates.to) - rates.stepMs
   // One point lies left of the window, so that the lines reach its edge.
   const shown = steps.filter((step) => middleOf(step + 1) > fromMs)
   return {
     fromMs,
     toMs: nowMs,
-    /** Empty unless the window begins before the known history. */
-    gaps: gapMs > fromMs && firstKnown > 0 ? [{ atMs: gapMs, text: 'unknown before' }] : [],
-    timesMs: [...shown.map(middleOf), nowMs],
+    knownFromMs: firstKnown <= 0 ? fromMs : isCurrentKnown ? middleOf(Math.ceil(firstKnown)) : nowMs,
+    timesMs: isCurrentKnown ? [...shown.map(middleOf), nowMs] : [],
     series: rates.series.map(({ name, values, current }) => ({
       name,
       // The current rate still covers the last seconds of a dead broker.
-      values: [...shown.map((step) => values[step]!), isDown(name) ? 0 : current],
+      values: isCurrentKnown ? [...shown.map((step) => values[step]!), isDown(name) ? 0 : current] : [],
     })),
   }
 }

@@ -30,6 +30,9 @@ export function setView(change: View, options?: { replace?: boolean }): void {
 }
 
 export function startRouter(): void {
+  // The address of the icon is relative, so it would change with that of the page.
+  for (const icon of document.querySelectorAll<HTMLLinkElement>('link[rel=icon]'))
+    icon.setAttribute('href', icon.href)
   addEventListener('popstate', readAddress)
   addEventListener('click', (event) => {
     const link = event.target instanceof Element ? event.target.closest('a') : null

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { Query } from '../api/hooks.ts'
+import { PREFIX } from '../api/prefix.ts'
 import type { Problem } from '../api/types.ts'
 import { CopyButton } from './controls.tsx'
 import { durationText } from './format.ts'
@@ -29,7 +30,7 @@ export function ProblemNote({
       )}
       {requestId !== '' && (
         <p class="row small muted">
-          <a href={`/problems/${code}`}>{code}</a>
+          <a href={`${PREFIX}/problems/${code}`}>{code}</a>
           <CopyButton text={requestId} label={`Request ${requestId}`} look="small plain" />
         </p>
       )}

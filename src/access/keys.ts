@@ -8,7 +8,6 @@ export const KEY_PREFIX = 'synod_key_'
 /** A key is its prefix, its id, 256 random bits and a checksum. Secret scanners can use this pattern. */
 export const KEY_TEXT = /synod_key_[0-9A-Za-z]{12}_[0-9A-Za-z]{49}/
 export const KEY_ID = /^(?:[0-9A-Za-z]{12}|anonymous)$/
-export const KEY_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/
 
 const BASE_62 = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const ID_LENGTH = 12

@@ -102,3 +102,6 @@ export function authorOf({ id, identity, issuer, limits }: Principal): Author {
   if (issuer !== undefined) return { principal: id, issuer, partitionsMax: limits.partitions }
   return 'keyId' in identity ? { principal: id, keyId: identity.keyId } : { principal: id }
 }
+
+/** The name of a key, which is also that of its principal. */
+export const KEY_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/

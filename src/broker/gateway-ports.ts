@@ -63,6 +63,7 @@ export function gatewayPorts(options: {
         return options.clusterId()
       },
       controller: () => options.services()?.status.controller(),
+      name: () => options.services()?.status.name(),
       featureLevel: () => options.services()?.status.featureLevel(),
       brokers: () => options.services()?.status.members() ?? [],
       describe: async () => services().status.describe(),
@@ -175,6 +176,7 @@ function operationsPort(services: () => Services): Ports['operations'] {
     rebalance: async (by) => services().operations.rebalance(by),
     activate: async (...call) => services().operations.activate(...call),
     finishUpgrade: async (...call) => services().operations.finishUpgrade(...call),
+    renameCluster: async (...call) => services().operations.renameCluster(...call),
     cancel: async (...call) => services().operations.cancel(...call),
   }
 }

@@ -2,6 +2,8 @@ import pc from 'picocolors'
 import { escapeLineSeparators } from '../types/json-line.ts'
 import { EXIT } from './exit-codes.ts'
 
+const LINE_LENGTH = 80
+
 /** Only terminals get colours. Pipes, logs and CI jobs get plain text. */
 function colorsFor(stream: NodeJS.WriteStream) {
   const isWanted = stream.isTTY === true && (process.env['NO_COLOR'] ?? '') === ''
@@ -91,8 +93,14 @@ export function printable(text: string): string {
   )
 }
 
+/** As many settings per line as fit into a terminal. */
 export function settingsText(config: object): string {
-  return Object.entries(config)
-    .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
-    .join('  ')
+  const lines: string[] = []
+  for (const [name, value] of Object.entries(config)) {
+    const setting = `${name}=${JSON.stringify(value)}`
+    const longer = `${lines.at(-1)}  ${setting}`
+    if (lines.length > 0 && longer.length <= LINE_LENGTH) lines[lines.length - 1] = longer
+    else lines.push(setting)
+  }
+  return lines.join('\n')
 }

@@ -52,6 +52,10 @@ export class ClusterStatus {
     return router.reachesLeader(group) ? router.leaderOf(group) : undefined
   }
 
+  name(): string | undefined {
+    return this.#sources.group.metadata.clusterName
+  }
+
   featureLevel(): number {
     return this.#sources.group.metadata.level
   }

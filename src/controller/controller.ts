@@ -104,6 +104,7 @@ export class Controller {
         return finishUpgrade(group.metadata, group.voters)
       case 'activateBroker':
       case 'recoverUnsafely':
+      case 'renameCluster':
       case 'createKey':
       case 'alterKey':
       case 'revokeKey':

@@ -14,7 +14,7 @@ export type AccessRequest = CommandOf<'createKey' | 'alterKey' | 'revokeKey' | '
 
 type Request =
   | AccessRequest
-  | CommandOf<'recoverUnsafely'>
+  | CommandOf<'recoverUnsafely' | 'renameCluster'>
   | {
       readonly kind: 'createTopic'
       readonly name: string

@@ -95,6 +95,8 @@ export interface PartitionState {
 export interface ClusterView {
   readonly broker: BrokerId
   readonly clusterId: string
+  /** The name that an operator has given to the cluster. `clusterName` adds the default. */
+  name(): string | undefined
   /** The controller, as far as this broker knows. */
   controller(): BrokerId | undefined
   featureLevel(): number | undefined
@@ -139,4 +141,6 @@ export interface OperationsPort {
   cancel(id: string, by: Author): Promise<Operation>
   /** 'upgrade-unfinished'. */
   finishUpgrade(by: Author): Promise<void>
+  /** Resolves when this broker knows the name. 'upgrade-unfinished'. */
+  renameCluster(name: string, by: Author): Promise<void>
 }

@@ -5,7 +5,7 @@
  */
 const FEATURE_LEVELS = {
   1: 'Topics, records, operations and steps of append time.',
-  2: 'Access control, consumer groups, checkpoints of the metadata, the topic setting `partitioner`, topic names that begin with `_`, binary keys and headers, `Producer-Gaps`, remembered replication factors, rebalancing, and capitals in header names.',
+  2: 'Access control, consumer groups, checkpoints of the metadata, the topic setting `partitioner`, topic names that begin with `_`, binary keys and headers, `Producer-Gaps`, remembered replication factors, rebalancing, the cluster’s name, and capitals in header names.',
 } as const
 
 export type FeatureLevel = keyof typeof FEATURE_LEVELS

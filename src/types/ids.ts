@@ -56,3 +56,8 @@ export interface Replica {
 export function sameReplica(a: Replica, b: Replica): boolean {
   return a.broker === b.broker && a.store === b.store
 }
+
+/** The name by which people tell clusters apart. Programs use the cluster's id. */
+export const CLUSTER_NAME = /^[A-Za-z0-9][\w.-]{0,39}$/
+export const CLUSTER_NAME_HINT =
+  'A name has up to 40 letters, digits, dots, dashes and underscores, and begins with a letter or a digit.'

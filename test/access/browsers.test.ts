@@ -87,8 +87,12 @@ test('tickets and logins', async (t) => {
 
   await t.test('the login cookie counts only on the broker’s own pages', async (each) => {
     const { header, headers } = await logIn(reader.key)
-    assert.match(header, /^synod=synod_token_[\w.-]+; Max-Age=43\d{3}; Path=\/; HttpOnly; SameSite=Strict$/)
+    assert.match(
+      header,
+      /^synod-\w{8}=synod_token_[\w.-]+; Max-Age=43\d{3}; Path=\/; HttpOnly; SameSite=Strict$/,
+    )
     const { cookie } = headers
+    const [name] = cookie.split('=')
     const use = (more: object) => statusOf(own + EVENTS, { cookie, ...more })
     assert.equal(await use({ origin: own }), 200)
     assert.equal(await use({ 'sec-fetch-site': 'same-origin' }), 200)
@@ -97,7 +101,7 @@ test('tickets and logins', async (t) => {
     for (const origin of [sister, SHOP, 'null']) assert.equal(await use({ origin }), 401)
     assert.equal(await use({}), 401)
     assert.equal(await use({ origin: own, ...bearer('synod_key_wrong') }), 401)
-    assert.equal(await use({ origin: own, cookie: `synod=${reader.key}` }), 401)
+    assert.equal(await use({ origin: own, cookie: `${name}=${reader.key}` }), 401)
     await receives(
       await openSocket(each, `${own}/v1/topics/news/subscribe?from=earliest`, headers),
       'headline',
@@ -113,9 +117,9 @@ test('tickets and logins', async (t) => {
       assert.equal((await as(reader.key, `POST /v1/${path}`, { headers: { origin: sister } })).status, 403)
     const out = await fetch(`${own}/v1/logout`, {
       method: 'POST',
-      headers: { origin: own, cookie: 'synod=old' },
+      headers: { origin: own, cookie: `${name}=old` },
     })
-    assert.match(out.headers.get('set-cookie')!, /^synod=; Max-Age=0;/)
+    assert.ok(out.headers.get('set-cookie')!.startsWith(`${name}=; Max-Age=0;`))
   })
 
   await t.test('a login creates short tokens that have no more rights, and end with it', async () => {

@@ -18,7 +18,10 @@ test('over HTTPS, the cookie is bound to the host, and a plain HTTP page is not 
     key: string
   }
   const [header = ''] = (await ask('POST /v1/login', { ...bearer(key), origin: url })).headers['set-cookie']!
-  assert.match(header, /^__Host-synod=[\w.-]+; Max-Age=\d+; Path=\/; HttpOnly; SameSite=Strict; Secure$/)
+  assert.match(
+    header,
+    /^__Host-synod-\w{8}=[\w.-]+; Max-Age=\d+; Path=\/; HttpOnly; SameSite=Strict; Secure$/,
+  )
   const cookie = header.split(';')[0]!
   const statusOf = async (headers: Record<string, string>) => (await ask('GET /v1/keys', headers)).status
   assert.equal(await statusOf({ cookie, origin: url }), 200)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { leaderlessText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
+import { stoppedText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
 
@@ -44,10 +44,10 @@ test('the summary names only limits that delete records, and no sum that is unkn
 })
 
 test('partitions without a leader are named', () => {
-  assert.equal(leaderlessText(topicOf([LED])), undefined)
-  assert.match(leaderlessText(topicOf([LED, {}]))!, /^Partition 1 has no leader/)
-  assert.match(leaderlessText(topicOf([{}, LED, {}]))!, /^Partitions 0 and 2 have no leader/)
-  assert.match(leaderlessText(topicOf([{}, {}, {}, {}]))!, /^4 partitions have no leader/)
+  assert.equal(stoppedText(topicOf([LED]), []), undefined)
+  assert.match(stoppedText(topicOf([LED, {}]), [])!, /^Partition 1 has no leader/)
+  assert.match(stoppedText(topicOf([{}, LED, {}]), [])!, /^Partitions 0 and 2 have no leader/)
+  assert.match(stoppedText(topicOf([{}, {}, {}, {}]), [])!, /^4 partitions have no leader/)
 })
 
 test('every change that starts to delete records has a warning', () => {

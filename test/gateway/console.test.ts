@@ -30,7 +30,7 @@ test('every screen’s path gets the page, which browsers revalidate', async (t)
     assert.equal((await call('GET', `/console/${path}`)).text, page.text, path)
   const headers = { 'If-None-Match': page.headers.get('etag') ?? '' }
   assert.equal((await call('GET', '/console/topics', { headers })).status, 304)
-  assert.equal((await call('GET', '/console')).headers.get('location'), '/console/')
+  assert.equal((await call('GET', '/console')).headers.get('location'), './console/')
 })
 
 test('the page’s files are immutable, and compressed for clients that accept it', async (t) => {

@@ -77,6 +77,8 @@ export class FakeOperations implements OperationsPort {
 
   async finishUpgrade(): Promise<void> {}
 
+  async renameCluster(): Promise<void> {}
+
   async cancel(id: string): Promise<Operation> {
     const at = this.all.findIndex((operation) => operation.id === id)
     const operation = this.all[at]

@@ -44,6 +44,10 @@ export class FakeCluster implements ClusterView {
     return this.controllerId
   }
 
+  name(): undefined {
+    return undefined
+  }
+
   featureLevel(): number {
     return 2
   }

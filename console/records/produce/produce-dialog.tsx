@@ -6,7 +6,7 @@ import { LANGUAGES, type Language } from '../../../src/snippets/languages.ts'
 import { produceSnippet } from '../../../src/snippets/produce.ts'
 import { isLoggedIn } from '../../api/caller.ts'
 import { problemIn, send } from '../../api/client.ts'
-import { currentBroker } from '../../api/connection.ts'
+import { currentBroker, HOME } from '../../api/connection.ts'
 import { useAction } from '../../api/hooks.ts'
 import type { Problem, Schemas } from '../../api/types.ts'
 import { Button, CodeLine, CopyButton } from '../../ui/controls.tsx'
@@ -97,7 +97,7 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
 async function store(call: Call): Promise<Receipt> {
   const init = { method: call.method, headers: call.headers, body: call.body } as RequestInit
   const startMs = performance.now()
-  const response = await send(new Request(urlOf({ ...call, baseUrl: location.origin }), init))
+  const response = await send(new Request(urlOf({ ...call, baseUrl: HOME.url }), init))
   const tookMs = performance.now() - startMs
   return {
     ...((await response.json()) as Schemas['Receipt']),

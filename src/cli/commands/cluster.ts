@@ -21,6 +21,7 @@ export interface BrokerJson {
 /** A cluster as one of its brokers sees it. */
 export interface ClusterJson {
   readonly id: string
+  readonly name?: string | undefined
   readonly controller: string | undefined
   readonly featureLevel?: number | undefined
   readonly brokers: readonly BrokerJson[]
@@ -51,6 +52,13 @@ export function addCommand(program: Command, output: Output): void {
     output.line(json === true ? JSON.stringify(cluster) : text(cluster))
   }
   command.action(() => show(clusterText))
+  withAdminFlags(command.command('rename'))
+    .description('set the name that the console shows on every page')
+    .argument('<name>', 'such as prod-eu')
+    .action(async (name: string) => {
+      await call(command.opts<ClientOptions>().url, 'v1/cluster', { method: 'PATCH', json: { name } })
+      await show(() => `The cluster is now called ${name}.`)
+    })
   withAdminFlags(command.command('upgrade'))
     .description('show the progress of an upgrade')
     .option('--finish', 'raise the feature level now; brokers cannot be downgraded afterwards')
@@ -143,11 +151,16 @@ function upgradeText({ featureLevel, brokers }: ClusterJson): string {
 /** Sends two requests to the same broker, so the result is not an atomic snapshot. */
 export async function readCluster(url: string, options: CallOptions = {}): Promise<ClusterJson> {
   const [cluster, brokers] = await Promise.all([
-    callJson<{ id: string; controller?: string | null; featureLevel?: number }>(url, 'v1/cluster', options),
+    callJson<{ id: string; name?: string; controller?: string | null; featureLevel?: number }>(
+      url,
+      'v1/cluster',
+      options,
+    ),
     callJson<{ items: readonly BrokerJson[] }>(url, 'v1/brokers', options),
   ])
   return {
     id: cluster.id,
+    name: cluster.name,
     controller: cluster.controller ?? undefined,
     featureLevel: cluster.featureLevel,
     brokers: brokers.items,
@@ -166,5 +179,6 @@ function clusterText(cluster: ClusterJson): string {
   ])
   const level = cluster.featureLevel === undefined ? '' : `, feature level ${cluster.featureLevel}`
   const controller = cluster.controller === undefined ? ', no controller' : ''
-  return `cluster ${cluster.id}${level}${controller}\n${table(['broker', 'url', 'state', 'disk', 'leads', 'role', 'version'], rows)}`
+  const name = cluster.name === undefined ? '' : `, named ${cluster.name}`
+  return `cluster ${cluster.id}${name}${level}${controller}\n${table(['broker', 'url', 'state', 'disk', 'leads', 'role', 'version'], rows)}`
 }

@@ -100,7 +100,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   output.line(
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
-  output.line(settingsText(topic.config))
+  output.line(`\n${settingsText(topic.config)}`)
 }
 
 async function set(name: string, config: object, options: ClientOptions, output: Output): Promise<void> {

@@ -24,6 +24,7 @@ const REQUIRED: Readonly<Record<ClientCommand['kind'], Requirement>> = {
   cancelOperation: 'operate',
   activateBroker: 'operate',
   raiseLevel: 'operate',
+  renameCluster: 'admin',
   createKey: 'admin',
   alterKey: 'admin',
   revokeKey: 'admin',

@@ -24,6 +24,11 @@ export function formCluster(command: CommandOf<'formCluster'>, tables: Tables): 
   return { outcome: { kind: 'formed', clusterId }, events: [{ kind: 'cluster-formed', clusterId }] }
 }
 
+export function renameCluster({ name }: CommandOf<'renameCluster'>, tables: Tables): MetadataApplied {
+  tables.cluster = { ...tables.cluster, name }
+  return withoutEvents({ kind: 'carried-out' })
+}
+
 /** Support is checked on apply, because a downgraded broker may register between the proposal and its slot. */
 export function raiseLevel({ level }: CommandOf<'raiseLevel'>, tables: Tables): MetadataApplied {
   if (level <= tables.cluster.level) return OUTDATED

@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import { GRANT, GRANTS_MAX } from '../../access/grants.ts'
-import { KEY_ID, KEY_NAME } from '../../access/keys.ts'
+import { KEY_ID } from '../../access/keys.ts'
+import { KEY_NAME } from '../../access/principal.ts'
 import type { FeatureLevel } from '../../types/feature-level.ts'
-import { brokerId, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
+import { brokerId, CLUSTER_NAME, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../types/topic.ts'
 import { issuerName, issuerSchema, issuerVersion } from '../access/issuer-schema.ts'
@@ -99,6 +100,7 @@ export const COMMANDS = [
     founders: replicas.optional(),
   }),
   command('raiseLevel', 1, { level, by }),
+  command('renameCluster', 2, { name: z.string().regex(CLUSTER_NAME), by }),
   // Sent at every start of a broker.
   command('registerBroker', 1, {
     broker: z.strictObject({

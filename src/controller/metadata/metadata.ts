@@ -26,7 +26,7 @@ import {
   topicRow,
 } from './metadata-codec.ts'
 import type { FormerRequest } from './request-history.ts'
-import { formCluster, raiseLevel, registerBroker, replaceStore } from './cluster-commands.ts'
+import { formCluster, raiseLevel, registerBroker, renameCluster, replaceStore } from './cluster-commands.ts'
 import { OPERATION_HANDLERS } from './operation-commands.ts'
 import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
@@ -41,6 +41,7 @@ type Handler<Kind extends Command['kind']> = (command: CommandOf<Kind>, tables: 
 const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
   formCluster,
   raiseLevel,
+  renameCluster,
   registerBroker,
   replaceStore,
   createTopic: applyTopicCommand,
@@ -80,6 +81,10 @@ export class Metadata implements StateMachine<MetadataApplied> {
   /** '' before the cluster is formed. */
   get clusterId(): string {
     return this.#tables.cluster.clusterId
+  }
+
+  get clusterName(): string | undefined {
+    return this.#tables.cluster.name
   }
 
   get access(): Pick<AccessTable, 'isEmpty' | 'key' | 'keyByHash' | 'keys' | 'issuers'> {

@@ -9,6 +9,8 @@ import { TopicTable } from './topic-table.ts'
 export interface ClusterEntry {
   /** Empty until the cluster is formed. */
   readonly clusterId: string
+  /** Absent until an operator sets it. */
+  readonly name?: string
   /** The active feature level. It never falls. */
   readonly level: number
   /** The founding brokers that have not registered yet. */

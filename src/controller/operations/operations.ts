@@ -85,6 +85,10 @@ export class Operations {
     await this.#calls.change({ kind: 'finishUpgrade', by })
   }
 
+  async renameCluster(name: string, by?: Author): Promise<void> {
+    await this.#calls.change({ kind: 'renameCluster', name, by })
+  }
+
   cancel(id: string, by?: Author): Promise<Operation> {
     return this.#change({ kind: 'cancelOperation', operation: id, by })
   }

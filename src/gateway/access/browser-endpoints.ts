@@ -33,7 +33,12 @@ const ticketSchema = z
   .openapi('Ticket')
 
 const cookieHeaders = responseHeaders.extend({
-  'Set-Cookie': z.string().optional().describe('`__Host-synod`, or `synod` on localhost without TLS.'),
+  'Set-Cookie': z
+    .string()
+    .optional()
+    .describe(
+      '`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`.',
+    ),
 })
 
 export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
@@ -80,7 +85,10 @@ export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
     handle: (request, response, { ports, principal }) => {
       if (!principal.isOpen) {
         const { token, expiresAtMs } = ports.access.createLogin(principal)
-        response.setHeader('Set-Cookie', loginCookie(request, token, expiresAtMs - Date.now()))
+        response.setHeader(
+          'Set-Cookie',
+          loginCookie(request, ports.cluster.clusterId, token, expiresAtMs - Date.now()),
+        )
       }
       sendResponse(response, { status: 204, headers: {}, body: '' })
       return Promise.resolve()
@@ -102,8 +110,8 @@ export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
         ...problems('invalid-config'),
       },
     },
-    handle: (request, response) => {
-      const headers = { 'Set-Cookie': loginCookie(request, '', 0) }
+    handle: (request, response, { ports }) => {
+      const headers = { 'Set-Cookie': loginCookie(request, ports.cluster.clusterId, '', 0) }
       sendResponse(response, { status: 204, headers, body: '' })
       return Promise.resolve()
     },

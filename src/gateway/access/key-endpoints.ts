@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
-import { KEY_ID, KEY_NAME, type Key } from '../../access/keys.ts'
+import { KEY_ID, type Key } from '../../access/keys.ts'
 import type { Propagated } from '../../access/port.ts'
-import { ANONYMOUS, authorOf } from '../../access/principal.ts'
+import { ANONYMOUS, authorOf, KEY_NAME } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'

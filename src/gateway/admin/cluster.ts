@@ -1,14 +1,32 @@
 import { z } from '@hono/zod-openapi'
+import { authorOf } from '../../access/principal.ts'
 import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
+import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../types/ids.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
-import { jsonResponse, problems, responseHeaders, textResponse } from '../api/responses.ts'
-import type { RequestContext } from '../server/context.ts'
+import {
+  INVALID_BODY,
+  jsonResponse,
+  problems,
+  responseHeaders,
+  textResponse,
+  UNREACHABLE,
+} from '../api/responses.ts'
+import { clusterName, type RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
 import { brokerJson } from './to-json.ts'
+
+const clusterChangeSchema = z
+  .strictObject({
+    name: z
+      .string()
+      .regex(CLUSTER_NAME, CLUSTER_NAME_HINT.replace(/^A/, 'a').slice(0, -1))
+      .describe('The new name.'),
+  })
+  .openapi('ClusterChange')
 
 export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
   honoEndpoint({
@@ -25,21 +43,34 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
         ...problems(),
       },
     },
-    handle: (c) => {
-      const { ports, options } = c.env
-      const controller = ports.cluster.controller()
-      const brokers = ports.cluster.brokers()
-      const body = {
-        id: ports.cluster.clusterId,
-        broker: String(ports.cluster.broker),
-        version: options.version,
-        featureLevel: ports.cluster.featureLevel(),
-        brokerCount: brokers.length,
-        aliveCount: brokers.filter(({ state }) => state === 'alive').length,
-        dev: options.dev && { restartAfterMs: options.dev.restartAfterMs },
-        fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
-      }
-      return c.json(controller === undefined ? body : { ...body, controller: String(controller) }, 200)
+    handle: (c) => c.json(clusterJson(c.env), 200),
+  }),
+  honoEndpoint({
+    route: {
+      method: 'patch',
+      path: '/v1/cluster',
+      operationId: 'alterCluster',
+      tags: ['cluster'],
+      access: 'admin',
+      summary: 'Name the cluster',
+      description:
+        'The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it.',
+      request: {
+        body: {
+          content: {
+            'application/merge-patch+json': { schema: clusterChangeSchema, example: { name: 'prod-eu' } },
+          },
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse('Changed.', clusterSchema),
+        ...problems(...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => {
+      await c.env.ports.operations.renameCluster(c.req.valid('json').name, authorOf(c.env.principal))
+      return c.json(clusterJson(c.env), 200)
     },
   }),
   honoEndpoint({
@@ -127,6 +158,24 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => c.text(await c.env.options.metrics(), 200),
   }),
 ]
+
+function clusterJson(context: RequestContext) {
+  const { ports, options } = context
+  const controller = ports.cluster.controller()
+  const brokers = ports.cluster.brokers()
+  const body = {
+    id: ports.cluster.clusterId,
+    name: clusterName(context),
+    broker: String(ports.cluster.broker),
+    version: options.version,
+    featureLevel: ports.cluster.featureLevel(),
+    brokerCount: brokers.length,
+    aliveCount: brokers.filter(({ state }) => state === 'alive').length,
+    dev: options.dev && { restartAfterMs: options.dev.restartAfterMs },
+    fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
+  }
+  return controller === undefined ? body : { ...body, controller: String(controller) }
+}
 
 async function describeBrokers({ ports, principal }: RequestContext) {
   const [stats, brokers] = await Promise.all([ports.statistics.brokers(), ports.cluster.describe()])

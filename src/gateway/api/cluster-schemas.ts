@@ -102,6 +102,7 @@ export const brokerListSchema = z.object({ items: z.array(brokerSchema) }).opena
 export const clusterSchema = z
   .object({
     id: z.string().describe('The cluster’s id.'),
+    name: z.string().describe('Its name for people. Until one is set, it is made from the id.'),
     controller: brokerIdSchema('The leader of the metadata group. Omitted while there is none.').optional(),
     broker: brokerIdSchema('The responding broker.'),
     version: z.string().describe('The version of the responding broker.'),

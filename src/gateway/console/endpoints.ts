@@ -27,7 +27,7 @@ export const CONSOLE_ENDPOINTS: readonly Endpoint[] = [
   {
     route: pageRoute('/console'),
     handle: async (_, response) =>
-      sendResponse(response, { status: 308, headers: { Location: CONSOLE_PATH }, body: '' }),
+      sendResponse(response, { status: 308, headers: { Location: `.${CONSOLE_PATH}` }, body: '' }),
   },
   {
     route: pageRoute(`${CONSOLE_PATH}*`),

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import type { GatewayContext } from '../server/context.ts'
+import { clusterName, type GatewayContext, type RequestContext } from '../server/context.ts'
 import { sendResponse } from '../server/response.ts'
 import { unzipped } from './files.ts'
 import type { Provider, Served } from './served.ts'
@@ -13,15 +13,19 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
   json: 'application/json',
 }
+/** No page lies deeper, and a long path must not make a large response. */
+const DEPTH_MAX = 16
 /** A policy cannot name an IPv6 address, and other characters could end its directive. */
 const POLICY_ORIGIN = /^https?:\/\/[\w.-]+(?::\d+)?(?=\/|$)/
 
-export function servedOf({ ports: { cluster, access }, options }: GatewayContext): Served {
+export function servedOf({ ports, options }: GatewayContext): Served {
+  const { cluster, access } = ports
   // Pages need no credentials, and only the console needs the members.
   const brokers = options.console === 'off' ? [] : cluster.brokers().toSorted((a, b) => a.id - b.id)
   const issuers = options.console === 'off' ? [] : access.issuers().filter((issuer) => issuer.kind === 'jwt')
   return {
     cluster: cluster.clusterId,
+    clusterName: clusterName({ ports, options }),
     broker: String(cluster.broker),
     mode: options.console,
     brokers: brokers.map(({ id, publicUrl }) => ({ id: String(id), url: publicUrl })),
@@ -29,6 +33,19 @@ export function servedOf({ ports: { cluster, access }, options }: GatewayContext
       login === undefined ? [] : ({ name, ...login } as Provider),
     ),
   }
+}
+
+/**
+ * The way from the page at `path` to the broker's root. Pages and their redirects use only relative addresses, so they
+ * work below any prefix that a proxy removes, and the broker need not know it.
+ */
+function rootFrom(path: string): string {
+  return '../'.repeat(Math.min(DEPTH_MAX, path.split('/').length - 2)) || './'
+}
+
+/** Text has its quotes escaped, so only attributes match. */
+export function withRelativeLinks(page: string, path: string): string {
+  return page.replaceAll(/(?<=\s(?:href|src)=")\/(?!\/)/g, rootFrom(path))
 }
 
 /** A page may load only this broker's files, and may connect only to the cluster's members and the token endpoints of its issuers. */
@@ -60,7 +77,7 @@ export function pagePolicy(connectSources: readonly string[]): string {
 export function sendBuiltFile(
   request: IncomingMessage,
   response: ServerResponse,
-  context: GatewayContext,
+  context: RequestContext,
   { name, gzipped }: { readonly name: string; readonly gzipped: Buffer },
 ): void {
   const extension = name.slice(name.lastIndexOf('.') + 1)
@@ -86,6 +103,8 @@ export function sendBuiltFile(
   if (request.headers['if-none-match'] === etag)
     return sendResponse(response, { status: 304, headers, body: '' })
   const content = isGzipped ? gzipped : unzipped(gzipped)
-  const body = isPage ? content.toString().replace('{served}', () => facts) : content
+  const body = isPage
+    ? withRelativeLinks(content.toString(), context.path).replace('{served}', () => facts)
+    : content
   sendResponse(response, { status: 200, headers, body })
 }

@@ -3,6 +3,7 @@ import type { ProviderLogin } from '../../access/issuers.ts'
 /** The facts that a broker writes into its pages. A page needs them before any request, and without a login. */
 export interface Served {
   readonly cluster: string
+  readonly clusterName: string
   readonly broker: string
   readonly mode: 'on' | 'read-only' | 'off'
   /** All members, by ascending id. The page continues with one of them if its own broker fails. Empty in the mode 'off'. */

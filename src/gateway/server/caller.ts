@@ -31,9 +31,12 @@ export interface Need {
 export class RequestCaller implements Caller {
   readonly address: string
   readonly #request: IncomingMessage
+  readonly #clusterId: string
 
-  constructor(request: IncomingMessage, address: string) {
+  /** Only `login` needs the cluster's id. */
+  constructor(request: IncomingMessage, address: string, clusterId = '') {
     this.address = address
+    this.#clusterId = clusterId
     this.#request = request
   }
 
@@ -46,7 +49,7 @@ export class RequestCaller implements Caller {
   }
 
   get login(): string | undefined {
-    return loginOf(this.#request)
+    return loginOf(this.#request, this.#clusterId)
   }
 
   get isRelayed(): boolean {
@@ -90,7 +93,7 @@ export function admit(
   rule: AccessRule,
   target: Target,
 ): Principal | Promise<Principal> {
-  const caller = new RequestCaller(request, address)
+  const caller = new RequestCaller(request, address, ports.cluster.clusterId)
   if (rule === 'public') return identifyIfPossible(ports, caller)
   const found = ports.access.identify(caller)
   if (found instanceof Promise) return found.then((principal) => checkRule(principal, rule, target))
@@ -154,7 +157,8 @@ const HOST = /^[\w.:[\]-]{1,255}$/
 /** The URL at which the client reached this broker. Clients reject metadata that names another one. */
 export function resourceUrl({ cluster }: Ports, host = ''): string {
   const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl ?? 'http://localhost'
-  return HOST.test(host) ? `${publicUrl.startsWith('https:') ? 'https' : 'http'}://${host}` : publicUrl
+  const origin = `${publicUrl.startsWith('https:') ? 'https' : 'http'}://${host}`
+  return HOST.test(host) && !publicUrl.startsWith(`${origin}/`) ? origin : publicUrl
 }
 
 /** Points a rejected caller to the metadata, if the cluster accepts JWTs. */

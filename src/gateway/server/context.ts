@@ -72,7 +72,21 @@ export function logOf({
   }
 }
 
-/** The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. */
+/** A cluster that nobody has named is called after its id, so that two of them still differ. */
+export function clusterName({
+  ports: { cluster },
+  options,
+}: Pick<GatewayContext, 'ports' | 'options'>): string {
+  return (
+    cluster.name() ??
+    `${options.dev === undefined ? 'cluster' : 'dev'}-${cluster.clusterId.slice(0, 4) || 'new'}`
+  )
+}
+
+/**
+ * The base URL for commands in hints. With HTTPS it is the public URL, which the certificate is known to name. A client
+ * that came through the proxy of the public URL needs its path too.
+ */
 export function hintUrl({
   ports: { cluster },
   host,
@@ -81,5 +95,7 @@ export function hintUrl({
   readonly host: string
 }): string {
   const publicUrl = cluster.brokers().find(({ id }) => id === cluster.broker)?.publicUrl
-  return publicUrl?.startsWith('https:') === true ? publicUrl : `http://${host}`
+  const isPublic =
+    publicUrl?.startsWith('https:') === true || publicUrl?.startsWith(`http://${host}/`) === true
+  return isPublic ? publicUrl : `http://${host}`
 }

@@ -573,7 +573,11 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        patch?: never;
+        /**
+         * Name the cluster
+         * @description The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+         */
+        patch: operations["alterCluster"];
         trace?: never;
     };
     "/v1/brokers": {
@@ -3942,6 +3946,8 @@ export interface components {
         Cluster: {
             /** @description The cluster’s id. */
             id: string;
+            /** @description Its name for people. Until one is set, it is made from the id. */
+            name: string;
             /**
              * @description The leader of the metadata group. Omitted while there is none.
              * @example 1
@@ -3979,6 +3985,10 @@ export interface components {
                  */
                 restartAfterMs?: number;
             };
+        };
+        ClusterChange: {
+            /** @description The new name. */
+            name: string;
         };
         BrokerList: {
             items: components["schemas"]["Broker"][];
@@ -9867,6 +9877,129 @@ export interface operations {
             };
         };
     };
+    alterCluster: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "name": "prod-eu"
+                 *     }
+                 */
+                "application/merge-patch+json": components["schemas"]["ClusterChange"];
+            };
+        };
+        responses: {
+            /** @description Changed. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Cluster"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listBrokers: {
         parameters: {
             query?: never;
@@ -12357,7 +12490,7 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description `__Host-synod`, or `synod` on localhost without TLS. */
+                    /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
                     "Set-Cookie"?: string;
                     [name: string]: unknown;
                 };
@@ -12435,7 +12568,7 @@ export interface operations {
                     "Request-Id": string;
                     /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description `__Host-synod`, or `synod` on localhost without TLS. */
+                    /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
                     "Set-Cookie"?: string;
                     [name: string]: unknown;
                 };

@@ -53,9 +53,7 @@ export function operationPage(endpoint: Endpoint, baseUrl: string, hasKeys: bool
 
   const article = () =>
     html`<h1>${summary}</h1>
-      <p class="endpoint">
-        ${methodBadge(method)}<code>${path}</code><span id="try-it" data-trial="${trial}"></span>
-      </p>
+      <p class="endpoint">${methodBadge(method)}<code>${path}</code><span data-trial="${trial}"></span></p>
       <div class="split">
         <div class="prose">
           <p>${prose(route.description)}</p>

@@ -7,8 +7,8 @@ import type { Endpoint } from '../../api/endpoint.ts'
 import { honoEndpoint } from '../../api/hono-endpoint.ts'
 import { CONSOLE_PATH, pageRoute } from '../../console/endpoints.ts'
 import { builtFile, unzipped } from '../../console/files.ts'
-import { pagePolicy, sendBuiltFile, servedOf } from '../../console/page.ts'
-import { hintUrl, type RequestContext } from '../../server/context.ts'
+import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from '../../console/page.ts'
+import { clusterName, hintUrl, type RequestContext } from '../../server/context.ts'
 import { preferredType } from './accept.ts'
 import { framesPage } from './frames-page.ts'
 import { html } from './html.ts'
@@ -82,10 +82,10 @@ function page(path: string, sidebar: () => Sidebar, render: (context: RequestCon
       const content = render(c.env)
       const type = preferredType(c.req.header('accept'), TYPES)
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
-        return c.redirect(CONSOLE_PATH)
+        return c.redirect(`.${CONSOLE_PATH}`)
       const body =
         type === 'text/html'
-          ? documentOf(content, sidebar(), c.env)
+          ? withRelativeLinks(documentOf(content, sidebar(), c.env), c.env.path)
           : type === 'text/markdown'
             ? content.markdown
             : JSON.stringify(content.json)
@@ -108,10 +108,11 @@ function documentOf(content: Page, sidebar: Sidebar, context: RequestContext): s
   if (template === undefined) throw new Error('The console’s files are missing from this installation.')
   const parts = {
     served: html`${JSON.stringify(servedOf(context))}`,
+    name: html`${clusterName(context)}`,
     title: html`${content.title}`,
     body: layout(content, sidebar, context.path === '/' ? '/docs' : context.path),
   }
   return unzipped(template)
     .toString()
-    .replaceAll(/\{(served|title|body)\}/g, (_, name: keyof typeof parts) => parts[name].html)
+    .replaceAll(/\{(served|name|title|body)\}/g, (_, name: keyof typeof parts) => parts[name].html)
 }

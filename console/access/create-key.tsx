@@ -1,0 +1,116 @@
+import { useState } from 'preact/hooks'
+import { GRANT } from '../../src/access/grants.ts'
+import { KEY_NAME } from '../../src/access/principal.ts'
+import { caller, logIn } from '../api/caller.ts'
+import { api, body } from '../api/client.ts'
+import { currentBroker } from '../api/connection.ts'
+import { curlFor } from '../api/curl.ts'
+import type { Schemas } from '../api/types.ts'
+import { clusterNowMs } from '../ui/clock.ts'
+import { Button, CodeLine, Segmented, TextField } from '../ui/controls.tsx'
+import { Confirm, Dialog, DialogHead, lastingDialog } from '../ui/dialog.tsx'
+import { Grants, GrantsEditor, NEW_PERMISSION } from './grants.tsx'
+import { grantsOf, type Permission } from './rights.ts'
+import { behindText, firstCommand } from './sentences.ts'
+
+const DAY_MS = 86_400_000
+const LIFETIMES = [
+  [0, 'Never'],
+  [1, '1 day'],
+  [30, '30 days'],
+  [90, '90 days'],
+  [365, '1 year'],
+] as const
+const NAME_HINT = 'A name has up to 64 letters, digits and . _ @ -, and begins with a letter or a digit.'
+
+export function CreateKey({ names, onClose }: { names: readonly string[]; onClose: () => void }) {
+  // The first key closes the cluster. With any other grant, it would lock its creator out.
+  const [isFirst] = useState(caller.value?.isOpen === true)
+  const [name, setName] = useState(isFirst ? 'ops' : '')
+  const [permissions, setPermissions] = useState<readonly Permission[]>([NEW_PERMISSION])
+  const [days, setDays] = useState<number>(0)
+  const [openedMs] = useState(clusterNowMs)
+  const grants = isFirst ? ['admin'] : grantsOf(permissions)
+  const expiry = days === 0 ? {} : { expiresAt: new Date(openedMs + days * DAY_MS).toISOString() }
+  const spec = { name, grants, ...expiry }
+  const isValid = KEY_NAME.test(name) && grants.every((grant) => GRANT.test(grant))
+  const create = async (): Promise<void> => {
+    const created = await body(api.POST('/v1/keys', { body: spec }))
+    lastingDialog.value = <Secret created={created} />
+    // If the login fails, the page asks for the key, which is on the screen.
+    if (isFirst) await logIn(created.key).catch(() => {})
+  }
+  return (
+    <Confirm
+      title={isFirst ? 'Create the first key' : 'Create a key'}
+      verb="Create"
+      command={isValid ? curlFor('POST /v1/keys', spec) : undefined}
+      isInvalid={!isValid}
+      act={create}
+      onClose={onClose}
+    >
+      <TextField
+        label="Name"
+        hint={names.includes(name) ? 'Another key has this name too.' : 'The audit log shows it.'}
+        autofocus
+        placeholder="checkout-service"
+        mistake={name !== '' && !KEY_NAME.test(name) && NAME_HINT}
+        value={name}
+        onChange={setName}
+      />
+      {isFirst ? (
+        <div class="note attention">
+          <b>From then on, every request needs a key.</b>
+          <p>
+            Programs that use this cluster without one stop working. This key is yours: it may do everything,
+            and this page logs in with it. Then create a key for each service.
+          </p>
+        </div>
+      ) : (
+        <>
+          <GrantsEditor permissions={permissions} onChange={setPermissions} />
+          <div class="field">
+            <span>Expires</span>
+            <div>
+              <Segmented<number> label="Expires" options={LIFETIMES} value={days} onChange={setDays} />
+            </div>
+          </div>
+        </>
+      )}
+    </Confirm>
+  )
+}
+
+/** Only its button closes this, because a stray click would lose the secret. */
+function Secret({ created }: { created: Schemas['CreatedKey'] }) {
+  const { name, key, grants } = created
+  const close = () => (lastingDialog.value = undefined)
+  const { purpose, command } = firstCommand(grants, currentBroker.value.url)
+  const behind = behindText(created, 'rejects the key')
+  return (
+    <Dialog label={`The key ${name}`} isBusy onClose={close}>
+      <div class="stack">
+        <DialogHead title={`The key ${name} is ready`} />
+        <div class="field secret">
+          <p>
+            <b>Copy it now.</b> The cluster stores only a hash, so nobody can show it again.
+          </p>
+          <CodeLine code={key} />
+        </div>
+        <p class="muted">
+          It may <Grants grants={grants} />
+        </p>
+        <div class="field">
+          <span>Try it: this {purpose}</span>
+          <CodeLine code={`export SYNOD_KEY=${key}\n${command}`} />
+        </div>
+        {behind && <p class="note attention">{behind}</p>}
+        <div class="row">
+          <Button look="primary" onClick={close}>
+            I have stored it
+          </Button>
+        </div>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,110 @@
+import { api, body } from '../api/client.ts'
+import { useQuery } from '../api/hooks.ts'
+import { Button } from '../ui/controls.tsx'
+import { Icon } from '../ui/icon.tsx'
+import {
+  effectOf,
+  grantWords,
+  isPattern,
+  PURPOSES,
+  takesTopics,
+  type Permission,
+  type Purpose,
+} from './rights.ts'
+
+export const NEW_PERMISSION: Permission = { purpose: 'produce', topics: '', groups: '' }
+
+/** Grants in words. */
+export function Grants({ grants }: { grants: readonly string[] }) {
+  if (grants.length === 0) return <span class="faint">nothing</span>
+  return (
+    <span class="grants" title={grants.join(' ')}>
+      {grantWords(grants).map(({ verb, patterns }) => (
+        <span>
+          {verb}
+          {patterns.map((pattern) => (
+            <>
+              {' '}
+              <code>{pattern}</code>
+            </>
+          ))}{' '}
+        </span>
+      ))}
+    </span>
+  )
+}
+
+interface GrantsEditorProps {
+  permissions: readonly Permission[]
+  onChange: (permissions: readonly Permission[]) => void
+}
+
+export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
+  const topics = useQuery('topics', (signal) =>
+    body(api.GET('/v1/topics', { params: { query: { limit: 1_000 } }, signal })),
+  ).data
+  const names = topics?.items.map(({ name }) => name)
+  return (
+    <fieldset class="permissions">
+      <legend>It may</legend>
+      {permissions.map((permission, at) => {
+        const { purpose } = permission
+        const change = (part: Partial<Permission>) =>
+          onChange(permissions.with(at, { ...permission, ...part }))
+        const pattern = (field: 'topics' | 'groups', noun: string) => (
+          <input
+            class="input mono"
+            aria-label={`${noun} ${at + 1}`}
+            placeholder={noun.toLowerCase()}
+            list={field === 'topics' ? 'topic-names' : undefined}
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            aria-invalid={permission[field] !== '' && !isPattern(permission[field])}
+            value={permission[field]}
+            onInput={(event) => change({ [field]: event.currentTarget.value.trim() })}
+          />
+        )
+        return (
+          <div class="permission">
+            <div>
+              <select
+                class="input"
+                aria-label={`Right ${at + 1}`}
+                value={purpose}
+                onChange={(event) => change({ purpose: event.currentTarget.value as Purpose })}
+              >
+                {Object.entries(PURPOSES).map(([value, text]) => (
+                  <option value={value}>{text}</option>
+                ))}
+              </select>
+              {takesTopics(purpose) && pattern('topics', 'Topic')}
+              {purpose === 'work' && pattern('groups', 'Group')}
+            </div>
+            {permissions.length > 1 && (
+              <Button
+                look="plain"
+                aria-label={`Remove right ${at + 1}`}
+                onClick={() => onChange(permissions.toSpliced(at, 1))}
+              >
+                <Icon name="close" size={14} />
+              </Button>
+            )}
+            <p class={purpose === 'admin' ? 'small attention' : 'small faint'}>
+              {effectOf(permission, topics?.nextPageToken === undefined ? names : undefined)}
+            </p>
+          </div>
+        )
+      })}
+      <datalist id="topic-names">
+        {names?.map((name) => (
+          <option value={name} />
+        ))}
+      </datalist>
+      <Button look="small" onClick={() => onChange([...permissions, { ...NEW_PERMISSION, purpose: 'read' }])}>
+        <Icon name="plus" size={14} />
+        Add a right
+      </Button>
+    </fieldset>
+  )
+}

@@ -1,0 +1,88 @@
+import { patternsOf, type Grant } from '../../src/access/grants.ts'
+import { ANONYMOUS } from '../../src/access/principal.ts'
+import type { AuditEvent } from '../../src/audit/events.ts'
+import { curlOf } from '../../src/snippets/curl.ts'
+import type { Schemas } from '../api/types.ts'
+import { brokersText, countText, plural, upperFirst } from '../ui/format.ts'
+
+type Key = Schemas['Key']
+
+/** A key that expires within this time is pointed out. */
+export const SOON_MS = 7 * 86_400_000
+
+export const msLeft = ({ expiresAt }: Key, nowMs: number): number =>
+  expiresAt === undefined ? Infinity : Date.parse(expiresAt) - nowMs
+
+export function keysText(all: readonly Key[], nowMs: number): string {
+  const keys = all.filter(({ id }) => id !== ANONYMOUS)
+  const expired = keys.filter((key) => msLeft(key, nowMs) <= 0).length
+  const soon = keys.filter((key) => msLeft(key, nowMs) < SOON_MS).length - expired
+  const isPublic = all.some(({ id, grants }) => id === ANONYMOUS && grants.length > 0)
+  return [
+    `The cluster has ${plural(keys.length, 'key')}.`,
+    expired > 0 && `${countText(expired)} ${expired === 1 ? 'has' : 'have'} expired.`,
+    soon > 0 && `${countText(soon)} ${soon === 1 ? 'expires' : 'expire'} within a week.`,
+    isPublic ? 'Some topics are open to callers without credentials.' : 'Every caller needs credentials.',
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+/** What it means for the whole cluster if `key` is left with `grants`. Without them, it is revoked. */
+export function lockoutText(
+  key: Key,
+  all: readonly Key[],
+  nowMs: number,
+  grants?: readonly Grant[],
+): string | undefined {
+  const others = all.filter(({ id }) => id !== key.id && id !== ANONYMOUS)
+  if (grants === undefined && others.length === 0)
+    return 'This is the last key. Without keys and issuers, a cluster is open to its own machine if it is local, open to everyone if it is insecure, and otherwise closed to all.'
+  const isAdmin = (each: Key) => each.grants.includes('admin') && msLeft(each, nowMs) > 0
+  if (!isAdmin(key) || grants?.includes('admin') === true || others.some(isAdmin)) return undefined
+  return 'This is the last key that may do everything. Unless an issuer gives that right, only someone with the cluster secret can create keys afterwards.'
+}
+
+export function behindText(
+  { brokersBehind }: { brokersBehind: readonly string[] },
+  effect: string,
+): string | undefined {
+  if (brokersBehind.length === 0) return undefined
+  return `${upperFirst(brokersText(brokersBehind))} did not confirm the change. A broker that is down catches up when it starts. One that runs but is cut off ${effect} until it reconnects.`
+}
+
+/** A command that succeeds with these grants. It changes nothing, because the topics may be in production. */
+export function firstCommand(
+  grants: readonly Grant[],
+  baseUrl: string,
+): { purpose: string; command: string } {
+  const call = { baseUrl, method: 'GET', needsKey: true }
+  const topic = patternsOf(grants, ['read']).find((pattern) => !pattern.endsWith('*'))
+  return topic === undefined
+    ? { purpose: 'shows what the key may do', command: curlOf({ ...call, path: '/v1/whoami' }) }
+    : {
+        purpose: `reads the latest records of ${topic}`,
+        command: curlOf({ ...call, path: `/v1/topics/${topic}/records`, query: { from: '-1' } }),
+      }
+}
+
+/** "Create topic" for `createTopic`, and "Unsafe recover" for `unsafe-recover`. */
+export function actionText({ event }: AuditEvent): string {
+  return upperFirst(event.replaceAll(/-|:|(?=[A-Z])/g, ' ').toLowerCase())
+}
+
+/** What the event concerns: `orders/groups/mailer` for that path, and a key by its name. */
+export function targetText({ event, target, changes }: AuditEvent): string {
+  const name = changes?.['name']
+  if (/Key$|Cluster$/.test(event) && typeof name === 'string') return name
+  return target.replace(/^\/v1\/(?:topics\/)?/, '')
+}
+
+/** All words must occur, in what the row shows or in any field of the event. */
+export function mentions(event: AuditEvent, search: string): boolean {
+  const text = `${actionText(event)} ${JSON.stringify(Object.values(event))}`.toLowerCase()
+  return search
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => text.includes(word))
+}

@@ -1,0 +1,18 @@
+import { signal } from '@preact/signals'
+import { caller, isLoggedIn } from './caller.ts'
+import { api, body } from './client.ts'
+import { useQuery } from './hooks.ts'
+import { SERVED } from './served.ts'
+
+const REFRESH_MS = 30_000
+
+/** The page comes with the name, so that a user knows the cluster before entering a key. */
+export const clusterName = signal(SERVED.clusterName)
+
+/** Notices when someone else renames the cluster. */
+export function useNameUpdates(): void {
+  const mayAsk = isLoggedIn.value || caller.value?.isOpen === true
+  const load = async (abort: AbortSignal) =>
+    (clusterName.value = (await body(api.GET('/v1/cluster', { signal: abort }))).name)
+  useQuery(mayAsk ? 'name' : undefined, load, REFRESH_MS)
+}

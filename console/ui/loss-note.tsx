@@ -1,0 +1,56 @@
+import type { ComponentChildren } from 'preact'
+import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import { api, body } from '../api/client.ts'
+import { useQuery, type Query } from '../api/hooks.ts'
+import { isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
+
+const REFRESH_MS = 3_000
+
+/** A change that can delete records of a topic. */
+export type Deletion =
+  | { readonly kind: 'topic' }
+  | { readonly kind: 'trim'; readonly partition: number; readonly beforeOffset: number }
+  | { readonly kind: 'settings'; readonly config: Partial<TopicConfig> }
+
+/** Counts again and again, because records arrive and age while the dialog is open. `nowMs` is the cluster's time. */
+export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: () => number): Query<Loss> {
+  const load = async (signal: AbortSignal): Promise<Loss> => {
+    const path = { topic }
+    const { partitions, config } = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
+    if (deletion?.kind === 'trim')
+      return lossIn(
+        partitions.filter(({ partition }) => partition === deletion.partition),
+        (_, { logStart = 0 }) => deletion.beforeOffset - logStart,
+      )
+    if (deletion?.kind !== 'settings') return lossIn(partitions)
+    const limits = loweredLimits(config, { ...config, ...deletion.config })
+    if (limits === undefined) return lossIn([])
+    const toMs = Math.floor(nowMs() - limits.ageMs)
+    if (toMs <= 0) return lossAtLimits(partitions, limits.bytes)
+    const query = { from: new Date(0).toISOString(), to: new Date(toMs).toISOString(), buckets: 1 }
+    const old = await body(api.GET('/v1/topics/{topic}/histogram', { params: { path, query }, signal }))
+    return lossAtLimits(partitions, limits.bytes, old)
+  }
+  return useQuery(deletion && JSON.stringify([topic, deletion]), load, REFRESH_MS)
+}
+
+/** Only a current count of zero spares the user from typing the name. */
+export function needsName({ data, problem }: Query<Loss>): boolean {
+  return problem !== undefined || !isHarmless(data)
+}
+
+export function LossNote({ loss, children }: { loss: Query<Loss>; children?: ComponentChildren }) {
+  const { data, problem } = loss
+  return (
+    <div class={needsName(loss) ? 'note trouble' : 'note attention'} role="status">
+      <b>
+        {problem
+          ? `The records that this deletes cannot be counted. ${problem.title}.`
+          : data
+            ? lossText(data)
+            : 'Counting the records that this deletes…'}
+      </b>
+      {children && <p>{children}</p>}
+    </div>
+  )
+}
