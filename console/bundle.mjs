@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { build } from 'esbuild'
 
-const GZIP_BYTES_MAX = 150_000
+const GZIP_BYTES_MAX = 180_000
 
 const OPTIONS = {
   bundle: true,

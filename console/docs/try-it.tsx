@@ -10,7 +10,7 @@ import { SERVED } from '../api/served.ts'
 import { LoginForm } from '../shell/account.tsx'
 import { Button, CodeLine } from '../ui/controls.tsx'
 import { Confirm, Dialog } from '../ui/dialog.tsx'
-import { LossNote, needsName, useLoss, type Deletion } from '../ui/loss-note.tsx'
+import { LossNote, useLoss, type Deletion } from '../ui/loss-note.tsx'
 import { CallFields, TextInput } from './call-fields.tsx'
 import { startExchange, type Exchange, type Progress } from './exchange.ts'
 import { indented, Outcome } from './outcome.tsx'
@@ -101,12 +101,13 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
           title={`${summary}?`}
           verb="Send the request"
           name={
-            deletion && needsName(loss)
+            loss.needsName
               ? topic
               : operationId === 'recoverCluster'
                 ? clusterName.value
                 : undefined
           }
+          isInvalid={loss.isCounting}
           command={curlOf(call)}
           act={async () => start()}
           onClose={() => setAsking(false)}

@@ -9,7 +9,7 @@ import { Confirm } from '../ui/dialog.tsx'
 import { countText } from '../ui/format.ts'
 import { ROOT } from '../ui/links.ts'
 import { loweredLimits } from '../ui/loss.ts'
-import { LossNote, needsName, useLoss } from '../ui/loss-note.tsx'
+import { LossNote, useLoss } from '../ui/loss-note.tsx'
 import { go } from '../ui/router.ts'
 import { Difference, SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
@@ -37,8 +37,8 @@ export function ChangeSetting({ name, topic, onClose }: ChangeProps & { name: ke
       verb="Change"
       topic={topic}
       change={{ config }}
-      name={deletes && needsName(loss) ? topic.name : undefined}
-      isInvalid={!isChanged}
+      name={loss.needsName ? topic.name : undefined}
+      isInvalid={!isChanged || loss.isCounting}
       onClose={onClose}
     >
       <SettingEditor name={name} before={before} value={value} onChange={setValue} />

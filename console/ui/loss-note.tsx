@@ -1,7 +1,9 @@
 import type { ComponentChildren } from 'preact'
+import { useRef } from 'preact/hooks'
 import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import { api, body } from '../api/client.ts'
-import { useQuery, type Query } from '../api/hooks.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Problem } from '../api/types.ts'
 import { isHarmless, lossAtLimits, lossIn, lossText, loweredLimits, type Loss } from './loss.ts'
 
 const REFRESH_MS = 3_000
@@ -12,8 +14,17 @@ export type Deletion =
   | { readonly kind: 'trim'; readonly partition: number; readonly beforeOffset: number }
   | { readonly kind: 'settings'; readonly config: Partial<TopicConfig> }
 
+interface LossCount {
+  readonly data: Loss | undefined
+  readonly problem: Problem | undefined
+  /** The change must wait for the count. */
+  readonly isCounting: boolean
+  /** Only a count of zero spares the user from typing the name. */
+  readonly needsName: boolean
+}
+
 /** Counts again and again, because records arrive and age while the dialog is open. `nowMs` is the cluster's time. */
-export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: () => number): Query<Loss> {
+export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: () => number): LossCount {
   const load = async (signal: AbortSignal): Promise<Loss> => {
     const path = { topic }
     const { partitions, config } = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
@@ -31,18 +42,18 @@ export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: ()
     const old = await body(api.GET('/v1/topics/{topic}/histogram', { params: { path, query }, signal }))
     return lossAtLimits(partitions, limits.bytes, old)
   }
-  return useQuery(deletion && JSON.stringify([topic, deletion]), load, REFRESH_MS)
+  const { data, problem } = useQuery(deletion && JSON.stringify([topic, deletion]), load, REFRESH_MS)
+  const isCounting = deletion !== undefined && data === undefined && problem === undefined
+  // The last verdict stays during a count, so that the dialog does not jump with each typed digit.
+  const needsName = useRef(false)
+  if (!isCounting) needsName.current = deletion !== undefined && (problem !== undefined || !isHarmless(data))
+  return { data, problem, isCounting, needsName: needsName.current }
 }
 
-/** Only a current count of zero spares the user from typing the name. */
-export function needsName({ data, problem }: Query<Loss>): boolean {
-  return problem !== undefined || !isHarmless(data)
-}
-
-export function LossNote({ loss, children }: { loss: Query<Loss>; children?: ComponentChildren }) {
+export function LossNote({ loss, children }: { loss: LossCount; children?: ComponentChildren }) {
   const { data, problem } = loss
   return (
-    <div class={needsName(loss) ? 'note trouble' : 'note attention'} role="status">
+    <div class={loss.needsName ? 'note trouble' : 'note attention'} role="status">
       <b>
         {problem
           ? `The records that this deletes cannot be counted. ${problem.title}.`

@@ -53,6 +53,11 @@ test('Learn Paxos', WITH_BROWSER, async (t) => {
 
   await t.test('the lessons work on a phone after the only broker has died', async (t) => {
     const page = await openPage(t, browser, `${lessons}/1`, { viewport: PHONE })
+    await answer(page, 'there is none yet')
+    assert.equal(await page.locator('.labels text:visible', { hasText: 'prepare' }).count(), 0)
+    for (const name of ['Start', 'Next step']) await press(page, name)
+    await answer(page, 'It sends prepare')
+    await press(page, 'Show all')
     await answer(page, 'Can the last broker')
     await cluster.killAll()
     await page.getByRole('link', { name: '9 Your own cluster' }).click()

@@ -25,6 +25,7 @@ const SCREENS = {
   'groups/flights/delays': '.group-partitions',
   brokers: '.row-link',
   'brokers/2': '.figures',
+  access: '.empty',
   'learn/3': '.labels text',
 }
 const LOOKS = [

@@ -35,7 +35,7 @@ test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t)
 
   await t.test('a lower retention asks for the name only if it deletes records', async () => {
     await page.getByRole('button', { name: 'Change retentionMs' }).click()
-    await dialog.getByRole('checkbox').uncheck()
+    await dialog.getByRole('group').getByRole('button').last().click()
     await dialog.getByRole('spinbutton').fill('1')
     await dialog.getByText('This deletes no records now.').waitFor()
     assert.ok(await dialog.getByRole('button', { name: 'Change' }).isEnabled())

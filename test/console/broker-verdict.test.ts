@@ -88,3 +88,19 @@ test('the sentence of the list names the brokers that are not simply up', () => 
     'Broker 2 is down. Brokers 3 and 4 are drained.',
   )
 })
+
+test('a safe check does not promise writes that full disks have stopped', () => {
+  const FULL = { disk: 'full' } as const
+  for (const first of [FULL, { state: 'dead' }] as const) {
+    const all = sentence(brokers(first, FULL, FULL), {})
+    assert.match(all, /Writes have stopped, because the disks are nearly full/)
+    const some = sentence(brokers(first, FULL, {}), {})
+    assert.match(some, /reject writes if their only running replicas are on brokers? (?:1 and )?2/)
+    assert.doesNotMatch(all + some, /continue/)
+  }
+})
+
+test('partitions that have not reported are not said to have stopped', () => {
+  const check = { safe: false, partitions: { ...NONE, unknown: 2 } }
+  assert.match(sentence(brokers({ state: 'dead' }, {}, {}), check), /2 partitions, so writes may have stopped/)
+})

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { stepsOf } from '../../console/diagram/scene.ts'
 import { sceneOfRun, snapshotAt } from '../../console/learn/lab/run.ts'
 import { conflictIn, leadersIn, type Snapshot } from '../../console/learn/lab/snapshot.ts'
 import { feedbackOf, runLesson } from '../../console/learn/lesson.ts'
@@ -158,5 +159,16 @@ test('lesson 9: a cluster of any size stores records until it loses its majority
     assert.deepEqual(after(bearable).answers, ['a stored'])
     assert.equal(after(bearable).feedback, undefined)
     assert.match(after(bearable + 1).feedback!, new RegExp(`can lose ${bearable || 'none'} `))
+  }
+})
+
+test('lesson 1 is told in single sentences, at moments at which something happens, from the start to the end', () => {
+  const steps = LESSONS[0]!.steps!
+  const scene = sceneOfRun(open(1).run)
+  assert.deepEqual([steps[0]?.[0], steps.at(-1)?.[0]], [scene.fromMs, scene.toMs])
+  for (const [atMs, sentence] of steps) {
+    assert.ok(stepsOf(scene).includes(atMs), sentence)
+    assert.doesNotMatch(sentence, /[.?!] /)
+    assert.equal(leadersIn(snapshotAt(open(1).run, atMs)).length, atMs < 20 ? 0 : 1, sentence)
   }
 })

@@ -233,7 +233,7 @@ test('the chart of a young cluster covers only its activity, and a dead broker e
     ],
   )
   assert.equal(rateSeries(rates(180), 902_000).fromMs, 2_000)
-  assert.deepEqual(young.gaps, [])
+  assert.equal(young.knownFromMs, young.fromMs)
 })
 
 test('the time before a restart of all replicas is shown as unknown, and not as a low rate', () => {
@@ -245,5 +245,14 @@ test('the time before a restart of all replicas is shown as unknown, and not as 
   )
   assert.deepEqual(chart.series[0]?.values, [70, 70, 70, 70])
   assert.equal(chart.toMs - chart.fromMs, 30_000)
-  assert.deepEqual(chart.gaps, [{ atMs: 887_500, text: 'unknown before' }])
+  assert.equal(chart.knownFromMs, 887_500)
+
+  // The current rate covers the last step too, so it is too low just after a restart.
+  const series = [{ name: '1', values, current: 3 }]
+  const fresh = rateSeries({ ...frame, completeFrom: at(899_000), series }, 902_000)
+  assert.deepEqual([fresh.timesMs, fresh.series[0]?.values, fresh.knownFromMs], [[], [], 902_000])
+})
+
+test('a broker that shuts down is not up', () => {
+  assert.equal(statusOf(situation([{}, { state: 'draining' }, {}])).title, 'Broker 2 is shutting down.')
 })

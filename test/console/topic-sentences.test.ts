@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { stoppedText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
+import { isHarmless, lossAtLimits, lossIn, lossText } from '../../console/ui/loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
 
@@ -57,4 +58,30 @@ test('every change that starts to delete records has a warning', () => {
   assert.match(warning({ retentionMs: WEEK_MS, cleanup: 'none' }, { cleanup: 'delete' }), /older than 7 days/)
   assert.match(warning({ retentionBytes: 1e9, onFull: 'reject' }, { onFull: 'trim' }), /newest 1 GB/)
   assert.equal(warning({ retentionMs: 1_000 }, { retentionMs: WEEK_MS }), '')
+})
+
+test('a topic says each reason for which a partition with a leader accepts no records', () => {
+  const replicated = (inSync: string[], change: Partial<TopicConfig> = {}) => ({
+    ...topicOf([], change),
+    partitions: [{ ...LED, partition: 0, replicas: ['1', '2', '3'], inSync }],
+  })
+  assert.equal(stoppedText(replicated(['1', '2']), ['2']), undefined)
+  assert.match(stoppedText(replicated(['1', '2'], { minInSync: 3 }), [])!, /has too few replicas in sync/)
+  assert.match(stoppedText(replicated(['1', '2']), ['1'])!, /has a leader whose disk is nearly full/)
+  assert.equal(stoppedText(topicOf([LED], { retentionBytes: 1_500 }), []), undefined)
+  assert.match(stoppedText(topicOf([LED], { retentionBytes: 1_500, onFull: 'reject' }), [])!, /has reached/)
+})
+
+test('a deletion says how many records it takes, and what it cannot count', () => {
+  const { partitions } = topicOf([LED, LED])
+  const old = (count: number) => ({ counts: [count], missingPartitions: [] })
+  assert.equal(lossText(lossIn(partitions)), 'This deletes all 2,000 records.')
+  assert.equal(lossText(lossAtLimits(partitions, 1_200)), 'This deletes about 400 of 2,000 records.')
+  assert.equal(lossText(lossAtLimits(partitions, Infinity, old(7))), 'This deletes about 7 of 2,000 records.')
+  assert.equal(lossText(lossAtLimits(partitions, 1_500, old(0))), 'This deletes no records now.')
+  assert.equal(
+    lossText(lossIn(topicOf([LED, {}]).partitions)),
+    'This deletes 1,000 records or more: 1 partition cannot be counted now.',
+  )
+  assert.ok(!isHarmless(lossAtLimits(topicOf([{}]).partitions, 1_200)))
 })

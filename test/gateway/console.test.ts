@@ -21,13 +21,21 @@ function servedIn(page: string): Served {
   ) as Served
 }
 
+/** Where the links of a page lead, if a browser has loaded it from `path`. */
+function linksIn(page: string, path: string): string[] {
+  return Array.from(page.matchAll(/ (?:href|src)="([^"]*)"/g), ([, link]) => new URL(link!, `http://host${path}`).pathname)
+}
+
 test('every screen’s path gets the page, which browsers revalidate', async (t) => {
   const { call } = await openGateway(t)
   const page = await call('GET', '/console/')
   assert.equal(page.headers.get('content-type'), 'text/html; charset=utf-8')
   assert.equal(page.headers.get('cache-control'), 'no-cache')
-  for (const path of ['topics', 'topics/orders.js', 'topics/a/2', 'groups/a/b/', '..%2F..%2Fmain.js'])
-    assert.equal((await call('GET', `/console/${path}`)).text, page.text, path)
+  for (const path of ['topics', 'topics/orders.js', 'topics/a/2', 'groups/a/b/', '..%2F..%2Fmain.js']) {
+    const { text } = await call('GET', `/console/${path}`)
+    assert.deepEqual(linksIn(text, `/prefix/console/${path}`), linksIn(page.text, '/prefix/console/'), path)
+  }
+  for (const link of linksIn(page.text, '/prefix/console/')) assert.match(link, /^\/prefix\/(?:console|docs)/)
   const headers = { 'If-None-Match': page.headers.get('etag') ?? '' }
   assert.equal((await call('GET', '/console/topics', { headers })).status, 304)
   assert.equal((await call('GET', '/console')).headers.get('location'), './console/')

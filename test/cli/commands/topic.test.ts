@@ -4,6 +4,7 @@ import { CommanderError } from 'commander'
 import * as topic from '../../../src/cli/commands/topic.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { errorOf } from '../../support/errors.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 
@@ -91,6 +92,13 @@ describe('synod topic', () => {
     assert.match(text, /0 +2 +1,2,3 +1,2 +0 +42 +2\.0 KiB/)
     assert.match(text, /1 +none +1,2,3 +\? +\? +\? +\?/)
     assert.match(text, /retentionMs=null/)
+  })
+
+  test('shows all settings in lines that fit a terminal', async (t) => {
+    const cluster = await startFakeCluster(t, always(200, { ...ORDERS, config: DEFAULT_TOPIC_CONFIG }))
+    const text = (await runCommand(topic, 'topic', 'show', 'orders', '--url', cluster.url)).lines.join('\n')
+    for (const name of Object.keys(DEFAULT_TOPIC_CONFIG)) assert.ok(text.includes(`${name}=`), name)
+    assert.doesNotMatch(text, /.{81}/)
   })
 
   test('trims a partition and says where it begins', async (t) => {

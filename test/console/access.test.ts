@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { effectOf, grantsOf, permissionsOf } from '../../console/access/rights.ts'
+import { firstCommand, keysText, lockoutText } from '../../console/access/sentences.ts'
+
+const keyOf = (id: string, grants: string[], expiresAtMs?: number) => ({
+  id,
+  name: id,
+  grants,
+  limits: {},
+  ...(expiresAtMs !== undefined && { expiresAt: new Date(expiresAtMs).toISOString() }),
+})
+
+test('the form of a key keeps all of its grants, and adds none', () => {
+  for (const grants of [
+    [],
+    ['admin'],
+    ['observe', 'read:*', 'manage:tmp-*'],
+    ['join:a', 'read:orders', 'join:b*', 'read:stock', 'produce:orders'],
+  ])
+    assert.deepEqual(grantsOf(permissionsOf(grants)).sort(), grants.toSorted())
+})
+
+test('a pattern says which topics it covers, but only if all topics are known', () => {
+  const effect = (topics: string, existing?: string[]) => effectOf({ purpose: 'read', topics, groups: '' }, existing)
+  assert.equal(effect('o*', ['orders', 'offers', 'stock']), 'Covers orders and offers, and later ones.')
+  assert.equal(effect('order', ['orders']), 'No topic has this name yet.')
+  assert.equal(effect('order'), '')
+})
+
+test('the summary counts expired and expiring keys, and mentions public topics', () => {
+  const keys = [keyOf('a', [], 5), keyOf('b', [], 20), keyOf('c', []), keyOf('anonymous', ['read:news'])]
+  assert.equal(
+    keysText(keys, 10),
+    'The cluster has 3 keys. 1 has expired. 1 expires within a week. Some topics are open to callers without credentials.',
+  )
+})
+
+test('a change warns before it takes the last working administrator or the last key', () => {
+  const [ops, expired, app] = [keyOf('ops', ['admin']), keyOf('old', ['admin'], 5), keyOf('app', ['read:a'])]
+  assert.match(lockoutText(ops, [ops, expired], 10)!, /last key that may do everything/)
+  assert.match(lockoutText(ops, [ops], 10, ['observe'])!, /last key that may do everything/)
+  assert.match(lockoutText(ops, [ops], 10)!, /^This is the last key\./)
+  assert.equal(lockoutText(ops, [ops, expired], 1), undefined)
+  assert.equal(lockoutText(app, [ops, app], 10), undefined)
+})
+
+test('the first command of a key stores nothing', () => {
+  assert.match(firstCommand(['produce:orders', 'read:stock-*'], 'http://a').command, /\/v1\/whoami/)
+})
