@@ -16,7 +16,6 @@ import { behindText, firstCommand } from './sentences.ts'
 const DAY_MS = 86_400_000
 const LIFETIMES = [
   [0, 'Never'],
-  [1, '1 day'],
   [30, '30 days'],
   [90, '90 days'],
   [365, '1 year'],
@@ -51,7 +50,7 @@ export function CreateKey({ names, onClose }: { names: readonly string[]; onClos
     >
       <TextField
         label="Name"
-        hint={names.includes(name) ? 'Another key has this name too.' : 'The audit log shows it.'}
+        hint={names.includes(name) ? 'Another key has this name too.' : ''}
         autofocus
         placeholder="checkout-service"
         mistake={name !== '' && !KEY_NAME.test(name) && NAME_HINT}

@@ -79,7 +79,7 @@ export function GrantsEditor({ permissions, onChange }: GrantsEditorProps) {
                 ))}
               </select>
               {takesTopics(purpose) && pattern('topics', 'Topic')}
-              {purpose === 'work' && pattern('groups', 'Group')}
+              {purpose === 'work' && <label>in group {pattern('groups', 'Group')}</label>}
             </div>
             {permissions.length > 1 && (
               <Button

@@ -5,8 +5,8 @@ import { listText, plural } from '../ui/format.ts'
 export const PURPOSES = {
   produce: 'Produce to',
   read: 'Read from',
-  work: 'Work in a group on',
-  manage: 'Create, change and delete',
+  work: 'Work on',
+  manage: 'Manage',
   observe: 'Watch the cluster',
   operate: 'Operate the cluster',
   admin: 'Do everything',
@@ -57,10 +57,18 @@ export function permissionsOf(grants: readonly Grant[]): Permission[] {
 
 export const isPattern = (text: string): boolean => GRANT.test(`read:${text}`)
 
+const TOPIC_EFFECTS: Partial<Record<Purpose, string>> = {
+  work: 'Reads the topic as a worker or consumer of that group.',
+  manage: 'Creates, changes, trims and deletes the topic and its groups.',
+}
+
 /** What a line of the form allows now. `existing` has the names of all topics, if they are known. */
 export function effectOf({ purpose, topics }: Permission, existing: readonly string[] | undefined): string {
-  if (!takesTopics(purpose)) return CLUSTER_WIDE[purpose]!
-  if (topics === '' || !isPattern(topics)) return 'Name a topic. End with * to cover all that begin alike.'
+  return CLUSTER_WIDE[purpose] ?? `${TOPIC_EFFECTS[purpose] ?? ''} ${coverageOf(topics, existing)}`.trim()
+}
+
+function coverageOf(topics: string, existing: readonly string[] | undefined): string {
+  if (!isPattern(topics)) return 'A name that ends in * covers all that begin alike.'
   if (existing === undefined || topics.startsWith('_synod.')) return ''
   const covered = existing.filter((name) => may([`read:${topics}`], 'read', name))
   if (!topics.endsWith('*')) return covered.length === 0 ? 'No topic has this name yet.' : ''

@@ -75,7 +75,8 @@ export function actionText({ event }: AuditEvent): string {
 export function targetText({ event, target, changes }: AuditEvent): string {
   const name = changes?.['name']
   if (/Key$|Cluster$/.test(event) && typeof name === 'string') return name
-  return target.replace(/^\/v1\/(?:topics\/)?/, '')
+  // The action already names the first part of the path.
+  return target.replace(/^\/v1\/[^/]+\/?/, '')
 }
 
 /** All words must occur, in what the row shows or in any field of the event. */

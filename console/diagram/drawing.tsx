@@ -23,17 +23,12 @@ export function Drawing(props: DrawingProps) {
   const { layout, replay, label } = props
   const { width, height, isVertical } = layout
   const nowAt = layout.along(replay.atMs)
-  return (
-    <svg
-      width={width}
-      height={height}
-      role="group"
-      aria-label={`${label}. The arrow keys move from one event to the next.`}
-    >
-      <Backdrop {...props} />
-      <Items {...props} />
-      <g class="labels" aria-hidden="true">
-        {layout.labels.map(({ x, y, width: room, anchor, text, style, item }) => (
+  // The label of an item appears with it, and lies above the veil, which would cut it in two.
+  const labels = (ofItems: boolean) => (
+    <g class="labels" aria-hidden="true">
+      {layout.labels
+        .filter(({ item }) => (item !== undefined) === ofItems)
+        .map(({ x, y, width: room, anchor, text, style, item }) => (
           <text
             class={`${style}-label${item && item.toMs > replay.atMs ? ' future' : ''}`}
             text-anchor={anchor}
@@ -43,7 +38,18 @@ export function Drawing(props: DrawingProps) {
             {text}
           </text>
         ))}
-      </g>
+    </g>
+  )
+  return (
+    <svg
+      width={width}
+      height={height}
+      role="group"
+      aria-label={`${label}. The arrow keys move from one event to the next.`}
+    >
+      <Backdrop {...props} />
+      <Items {...props} />
+      {labels(false)}
       <g
         class={`veil ${replay.pace ?? 'quick'}${replay.atMs === Infinity ? ' lifted' : ''}`}
         style={{ translate: isVertical ? `0 ${nowAt}px` : `${nowAt}px 0` }}
@@ -51,6 +57,7 @@ export function Drawing(props: DrawingProps) {
         <rect width={width} height={height} />
         <path d={isVertical ? `M0 0H${width}` : `M0 40V${height - 20}`} />
       </g>
+      {labels(true)}
     </svg>
   )
 }

@@ -100,13 +100,7 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
         <Confirm
           title={`${summary}?`}
           verb="Send the request"
-          name={
-            loss.needsName
-              ? topic
-              : operationId === 'recoverCluster'
-                ? clusterName.value
-                : undefined
-          }
+          name={loss.needsName ? topic : operationId === 'recoverCluster' ? clusterName.value : undefined}
           isInvalid={loss.isCounting}
           command={curlOf(call)}
           act={async () => start()}

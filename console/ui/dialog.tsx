@@ -120,7 +120,7 @@ export function Confirm({
         )}
         {command !== undefined && <CodeLine code={command} />}
         <ProblemNote problem={action.problem} isChange />
-        <div class="row">
+        <div class="row dialog-buttons">
           <Button
             type="submit"
             look={name === undefined ? 'primary' : 'primary danger'}

@@ -22,5 +22,7 @@ test('a cluster has one name, which all brokers know and keep', async (t) => {
   await cluster.killAll()
   const again = await startDev(t, { folder: cluster.folder })
   for (const broker of again.brokers())
-    await within(20_000, async () => assert.equal((await call(broker.url, '/v1/cluster')).body['name'], 'prod-eu'))
+    await within(20_000, async () =>
+      assert.equal((await call(broker.url, '/v1/cluster')).body['name'], 'prod-eu'),
+    )
 })

@@ -4,7 +4,14 @@ import { test } from 'node:test'
 import { promisify } from 'node:util'
 import { bearer } from '../access/secured-cluster.ts'
 import { startDev } from '../support/dev-cluster.ts'
-import { accessibilityFindings, DESKTOP, openPage, PHONE, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import {
+  accessibilityFindings,
+  DESKTOP,
+  openPage,
+  PHONE,
+  startBrowser,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { ask } from './support/sample-data.ts'
 
 test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
@@ -33,7 +40,7 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
   await t.test('a form makes the grants, and the command that it shows works', async () => {
     await press('Create key')
     await page.keyboard.type('mailer')
-    await page.getByLabel('Right 1', { exact: true }).selectOption('Work in a group on')
+    await page.getByLabel('Right 1', { exact: true }).selectOption('Work on')
     await page.getByLabel('Topic 1').fill('order')
     await dialog.getByText('No topic has this name yet.').waitFor()
     await page.getByLabel('Topic 1').fill('orders')
@@ -67,7 +74,10 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     await other.getByText('You may not see keys').waitFor()
     await other.getByRole('link', { name: 'Audit log' }).click()
     await other.getByText('needs the grant admin or read:_synod.audit').waitFor()
-    assert.equal(await other.getByRole('button', { name: 'Create key' }).getAttribute('aria-disabled'), 'true')
+    assert.equal(
+      await other.getByRole('button', { name: 'Create key' }).getAttribute('aria-disabled'),
+      'true',
+    )
   })
 
   await t.test('rights can be changed, and revoking asks for the name', async () => {
@@ -107,7 +117,10 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     await page.getByLabel('Find an event').fill('mailer')
     await page.reload()
     await page.getByText(/^1 of all \d+ events matches\./).waitFor()
-    assert.match(await page.locator('summary').innerText(), /Delete topic orders\s+refused: needs manage:orders/)
+    assert.match(
+      await page.locator('summary').innerText(),
+      /Delete topic orders\s+refused: needs manage:orders/,
+    )
     await page.setViewportSize(PHONE)
     assert.deepEqual(await accessibilityFindings(page), [])
     await page.setViewportSize(DESKTOP)

@@ -13,9 +13,15 @@ const linksOutside = (page: Page, base: string) =>
   )
 
 test('no source of the console names a path from the root of the host', () => {
-  const sources = readdirSync('console', { recursive: true, encoding: 'utf8' }).filter((file) => /\.tsx?$/.test(file))
-  const fromRoot = /(?:href=\{?|href: |fetch\(|go\()["'`]\/|baseUrl: location\.origin|Request\(location\.origin/
-  assert.deepEqual(sources.filter((file) => fromRoot.test(readFileSync(`console/${file}`, 'utf8'))), [])
+  const sources = readdirSync('console', { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /\.tsx?$/.test(file),
+  )
+  const fromRoot =
+    /(?:href=\{?|href: |fetch\(|go\()["'`]\/|baseUrl: location\.origin|Request\(location\.origin/
+  assert.deepEqual(
+    sources.filter((file) => fromRoot.test(readFileSync(`console/${file}`, 'utf8'))),
+    [],
+  )
 })
 
 test('two clusters below two paths of one proxy', WITH_BROWSER, async (t) => {

@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDev } from '../support/dev-cluster.ts'
-import { accessibilityFindings, collectFaults, layoutFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { within } from '../support/eventually.ts'
+import {
+  accessibilityFindings,
+  collectFaults,
+  layoutFindings,
+  openPage,
+  startBrowser,
+  WITH_BROWSER,
+} from './support/browser.ts'
 import { ask, flights, produceFlights } from './support/sample-data.ts'
 
 test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t) => {
@@ -19,7 +27,7 @@ test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t)
     await page.keyboard.type(name)
     assert.deepEqual(await accessibilityFindings(page), [])
     await page.keyboard.press('Enter')
-    await page.waitForFunction(`document.title === '${name} · flights · Topics · Synod'`)
+    await within(10_000, async () => assert.equal(await page.title(), `${name} · flights · Topics · Synod`))
     for (const width of [320, 761, 901, 1_101, 1_341]) {
       await page.setViewportSize({ width, height: 900 })
       assert.deepEqual(await layoutFindings(page), [], `${width} px`)
@@ -69,7 +77,11 @@ test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t)
     const all = [...new Set(entries.map(({ href }) => href.split('#')[0]!))]
     // Pages of operations and of errors differ only in their text, so one of each stands for all.
     const generated = /^\/(?:docs\/api|problems)\//
-    const paths = [...all.filter((path) => !generated.test(path)), '/docs/api/getTopic', '/problems/forbidden']
+    const paths = [
+      ...all.filter((path) => !generated.test(path)),
+      '/docs/api/getTopic',
+      '/problems/forbidden',
+    ]
     assert.ok(paths.includes('/docs/groups'))
     const reader = await browser.newPage()
     const faults = collectFaults(reader)

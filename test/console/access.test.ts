@@ -22,7 +22,8 @@ test('the form of a key keeps all of its grants, and adds none', () => {
 })
 
 test('a pattern says which topics it covers, but only if all topics are known', () => {
-  const effect = (topics: string, existing?: string[]) => effectOf({ purpose: 'read', topics, groups: '' }, existing)
+  const effect = (topics: string, existing?: string[]) =>
+    effectOf({ purpose: 'read', topics, groups: '' }, existing)
   assert.equal(effect('o*', ['orders', 'offers', 'stock']), 'Covers orders and offers, and later ones.')
   assert.equal(effect('order', ['orders']), 'No topic has this name yet.')
   assert.equal(effect('order'), '')

@@ -72,7 +72,7 @@ test('a broker that is down or fenced gets advice instead', () => {
   assert.match(sentence(down, {}), /^Broker 1 is down\. Writes continue without it, but may stop/)
   assert.match(
     sentence(down, { safe: false, partitions: { ...NONE, unknown: 2 } }),
-    /2 partitions cannot accept writes/,
+    /2 partitions, so writes may have stopped/,
   )
   assert.match(sentence(fenced, {}), /is fenced and does not vote\. Restart it\./)
   assert.match(sentence(fenced, {}, false), /Do not restart it/)
@@ -98,9 +98,4 @@ test('a safe check does not promise writes that full disks have stopped', () => 
     assert.match(some, /reject writes if their only running replicas are on brokers? (?:1 and )?2/)
     assert.doesNotMatch(all + some, /continue/)
   }
-})
-
-test('partitions that have not reported are not said to have stopped', () => {
-  const check = { safe: false, partitions: { ...NONE, unknown: 2 } }
-  assert.match(sentence(brokers({ state: 'dead' }, {}, {}), check), /2 partitions, so writes may have stopped/)
 })

@@ -19,7 +19,10 @@ test('the ticks of time are round at every width', () => {
 
 test('labels stay in their row and never overlap, and the latest mark has one', () => {
   for (let distance = 0; distance < 200; distance += 7) {
-    const marks = [0, 1, 2, 3, 4].map((index) => ({ x: 800 - index * distance, text: `broker ${10 ** index} down` }))
+    const marks = [0, 1, 2, 3, 4].map((index) => ({
+      x: 800 - index * distance,
+      text: `broker ${10 ** index} down`,
+    }))
     const placed = placeLabels(marks, 70, 820).sort((a, b) => a.x - b.x)
     assert.ok(placed.some(({ text }) => text === 'broker 1 down'))
     let end = 70

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { get } from 'node:http'
+import { get, type IncomingMessage } from 'node:http'
+import { json } from 'node:stream/consumers'
 import { test } from 'node:test'
 import type { Served } from '../../src/gateway/console/served.ts'
 import { fakePorts } from './fakes.ts'
@@ -23,7 +24,10 @@ function servedIn(page: string): Served {
 
 /** Where the links of a page lead, if a browser has loaded it from `path`. */
 function linksIn(page: string, path: string): string[] {
-  return Array.from(page.matchAll(/ (?:href|src)="([^"]*)"/g), ([, link]) => new URL(link!, `http://host${path}`).pathname)
+  return Array.from(
+    page.matchAll(/ (?:href|src)="([^"]*)"/g),
+    ([, link]) => new URL(link!, `http://host${path}`).pathname,
+  )
 }
 
 test('every screen’s path gets the page, which browsers revalidate', async (t) => {
@@ -120,4 +124,14 @@ test('with console: off, no public page or file names the other members', async 
     assert.equal(status, 200)
     assert.doesNotMatch(`${headers.get('content-security-policy')} ${text}`, /two\.example/, path)
   }
+})
+
+test('a hint has the path of the public URL, for a client that came through its proxy', async (t) => {
+  const { url } = await openGateway(t, {}, withMembers('http://localhost:8000/synod'))
+  const hintFor = async (host: string) => {
+    const answer = await new Promise<IncomingMessage>((resolve) => get(`${url}/v1/topics/a`, { headers: { host } }, resolve))
+    return ((await json(answer)) as { hint: string }).hint
+  }
+  assert.match(await hintFor('localhost:8000'), /http:\/\/localhost:8000\/synod\/v1\/topics\/a/)
+  assert.match(await hintFor('localhost:8080'), /http:\/\/localhost:8080\/v1\/topics\/a/)
 })

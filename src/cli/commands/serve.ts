@@ -43,6 +43,8 @@ export function addCommand(program: Command, output: Output): void {
 /** Adds --config and one flag per broker setting. Returns a function that reads the parsed flags. */
 export function addConfigFlags(command: Command): () => ConfigFlags {
   command.option('--config <file>', 'YAML or JSON settings; flags and SYNOD_… variables override them')
+  // The longest flag leaves fewer columns than commander needs by default to wrap the descriptions.
+  command.configureHelp({ ...command.configureHelp(), minWidthToWrap: 30 })
   const paths = new Map<Option, string>()
   for (const field of configFields()) {
     // Every local user can read the command line of a process.
