@@ -92,7 +92,7 @@ test('tickets and logins', async (t) => {
       /^synod-\w{8}=synod_token_[\w.-]+; Max-Age=43\d{3}; Path=\/; HttpOnly; SameSite=Strict$/,
     )
     const { cookie } = headers
-    const [name] = cookie.split('=')
+    const [name] = header.split('=')
     const use = (more: object) => statusOf(own + EVENTS, { cookie, ...more })
     assert.equal(await use({ origin: own }), 200)
     assert.equal(await use({ 'sec-fetch-site': 'same-origin' }), 200)

@@ -101,6 +101,9 @@ test('An election credits only the promises that arrived before it was won', () 
     storyText(election, { ...HEALTHY, leaderships }),
     'Broker 1 handed over, and broker 3 was elected 12 ms later, with the promise of broker 2. No acknowledged record was lost.',
   )
+  // The first leader of a later configuration may come from a recovery, which can lose records.
+  const recovered = { ...HEALTHY, leaderships: [{ ...leaderships[0]!, ballot: '2.1.3' }] }
+  assert.doesNotMatch(storyText({ ...election, ballot: '2.1.3' }, recovered), /was lost/)
 })
 
 test('Elections stay in the order of their ballots, and a poorer account does not replace a richer one', () => {
@@ -120,6 +123,7 @@ test('The texts say how many more failures the partition survives, and how many 
     /^Unknown: broker 3 did not respond/,
   )
   assert.match(accept(HEALTHY), /now 10 times a second/)
+  assert.deepEqual(phaseCards({ ...HEALTHY, role: 'leader' }, 10, 'Stopped.')[1], { title: 'Accept', text: 'Stopped.', isActive: false })
   assert.match(accept(state(['unreachable', 'synced', 'leader'])), /would stop if one more failed/)
   const five = state(['unreachable', 'synced', 'leader', 'synced', 'synced'])
   assert.doesNotMatch(accept(five), /would stop/)
