@@ -92,7 +92,7 @@ function Secret({ created }: { created: Schemas['CreatedKey'] }) {
         <DialogHead title={`The key ${name} is ready`} />
         <div class="field secret">
           <p>
-            <b>Copy it now.</b> The cluster stores only a hash, so nobody can show it again.
+            <b>Copy it now.</b> The cluster stores only a hash, so it cannot show it again.
           </p>
           <CodeLine code={key} />
         </div>

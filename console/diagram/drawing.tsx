@@ -23,23 +23,6 @@ export function Drawing(props: DrawingProps) {
   const { layout, replay, label } = props
   const { width, height, isVertical } = layout
   const nowAt = layout.along(replay.atMs)
-  // The label of an item appears with it, and lies above the veil, which would cut it in two.
-  const labels = (ofItems: boolean) => (
-    <g class="labels" aria-hidden="true">
-      {layout.labels
-        .filter(({ item }) => (item !== undefined) === ofItems)
-        .map(({ x, y, width: room, anchor, text, style, item }) => (
-          <text
-            class={`${style}-label${item && item.toMs > replay.atMs ? ' future' : ''}`}
-            text-anchor={anchor}
-            x={anchor === 'start' ? x : x + (anchor === 'end' ? room : room / 2)}
-            y={y + 11}
-          >
-            {text}
-          </text>
-        ))}
-    </g>
-  )
   return (
     <svg
       width={width}
@@ -49,7 +32,18 @@ export function Drawing(props: DrawingProps) {
     >
       <Backdrop {...props} />
       <Items {...props} />
-      {labels(false)}
+      <g class="labels" aria-hidden="true">
+        {layout.labels.map(({ x, y, width: room, anchor, text, style, item }) => (
+          <text
+            class={`${style}-label${item && item.toMs > replay.atMs ? ' future' : ''}`}
+            text-anchor={anchor}
+            x={anchor === 'start' ? x : x + (anchor === 'end' ? room : room / 2)}
+            y={y + 11}
+          >
+            {text}
+          </text>
+        ))}
+      </g>
       <g
         class={`veil ${replay.pace ?? 'quick'}${replay.atMs === Infinity ? ' lifted' : ''}`}
         style={{ translate: isVertical ? `0 ${nowAt}px` : `${nowAt}px 0` }}
@@ -57,7 +51,6 @@ export function Drawing(props: DrawingProps) {
         <rect width={width} height={height} />
         <path d={isVertical ? `M0 0H${width}` : `M0 40V${height - 20}`} />
       </g>
-      {labels(true)}
     </svg>
   )
 }
@@ -109,7 +102,7 @@ function Items({ layout: { shapes, isVertical }, replay, hue, explained, point }
         return (
           <g
             key={index}
-            class={`item ${item.kind}-item ${look}${explained.includes(item) ? ' explained' : ''}`}
+            class={`item ${item.kind}-item ${look}${explained.includes(item) ? ' explained' : ''}${item.toMs > replay.atMs ? ' future' : ''}`}
             role="img"
             aria-label={item.sentence}
             data-index={index}

@@ -148,6 +148,11 @@ function LessonView({ lesson, index }: { lesson: Lesson; index: number }) {
 function Guide({ steps, replay }: { steps: NonNullable<Lesson['steps']>; replay: Replay }) {
   const at = steps.findIndex(([atMs]) => atMs >= replay.atMs)
   const [nextMs] = steps[at + 1] ?? []
+  const next = (): void => {
+    replay.seek(nextMs ?? Infinity)
+    // On a phone, the diagram begins below the screen.
+    if (at === 0 && matchMedia('(width <= 760px)').matches) document.querySelector('.stage')?.scrollIntoView()
+  }
   return (
     <div class="question panel">
       <p class="small faint">
@@ -157,7 +162,7 @@ function Guide({ steps, replay }: { steps: NonNullable<Lesson['steps']>; replay:
         <Prose text={steps[at]![1]} />
       </div>
       <div class="row">
-        <Button look="primary" onClick={() => replay.seek(nextMs ?? Infinity)}>
+        <Button look="primary" onClick={next}>
           {at === 0 ? 'Start' : nextMs === undefined ? 'Try it yourself' : 'Next step'}
         </Button>
         {nextMs !== undefined && (

@@ -12,7 +12,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
   const { url } = (await startDev(t)).broker('1')
   const page = await openPage(t, browser, `${url}/docs`)
   const navigation = (of: Page) =>
-    of.locator('.top nav a').evaluateAll((links) => links.map((link) => link.getAttribute('href')))
+    of.locator('.top nav a').evaluateAll((links) => links.map((link) => (link as unknown as URL).href))
   const tryIt = async (operation: string): Promise<void> => {
     await page.goto(`${url}/docs/api/${operation}`)
     await click(page, 'Try it')
@@ -100,6 +100,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
     await click(page, 'Cancel')
     assert.equal(await status(), 200)
     await click(page, 'Send')
+    await page.getByLabel('Type orders to confirm').fill('orders')
     await click(page, 'Send the request')
     await outcome(page, '204')
     assert.equal(await status(), 404)

@@ -162,7 +162,7 @@ test('lesson 9: a cluster of any size stores records until it loses its majority
   }
 })
 
-test('lesson 1 is told in single sentences, at moments at which something happens, from the start to the end', () => {
+test('lesson 1 has single sentences, at moments at which something happens, from the start to the end', () => {
   const steps = LESSONS[0]!.steps!
   const scene = sceneOfRun(open(1).run)
   assert.deepEqual([steps[0]?.[0], steps.at(-1)?.[0]], [scene.fromMs, scene.toMs])

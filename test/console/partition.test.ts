@@ -123,7 +123,11 @@ test('The texts say how many more failures the partition survives, and how many 
     /^Unknown: broker 3 did not respond/,
   )
   assert.match(accept(HEALTHY), /now 10 times a second/)
-  assert.deepEqual(phaseCards({ ...HEALTHY, role: 'leader' }, 10, 'Stopped.')[1], { title: 'Accept', text: 'Stopped.', isActive: false })
+  assert.deepEqual(phaseCards({ ...HEALTHY, role: 'leader' }, 10, 'Stopped.')[1], {
+    title: 'Accept',
+    text: 'Stopped.',
+    isActive: false,
+  })
   assert.match(accept(state(['unreachable', 'synced', 'leader'])), /would stop if one more failed/)
   const five = state(['unreachable', 'synced', 'leader', 'synced', 'synced'])
   assert.doesNotMatch(accept(five), /would stop/)

@@ -129,7 +129,9 @@ test('with console: off, no public page or file names the other members', async 
 test('a hint has the path of the public URL, for a client that came through its proxy', async (t) => {
   const { url } = await openGateway(t, {}, withMembers('http://localhost:8000/synod'))
   const hintFor = async (host: string) => {
-    const answer = await new Promise<IncomingMessage>((resolve) => get(`${url}/v1/topics/a`, { headers: { host } }, resolve))
+    const answer = await new Promise<IncomingMessage>((resolve) =>
+      get(`${url}/v1/topics/a`, { headers: { host } }, resolve),
+    )
     return ((await json(answer)) as { hint: string }).hint
   }
   assert.match(await hintFor('localhost:8000'), /http:\/\/localhost:8000\/synod\/v1\/topics\/a/)

@@ -72,7 +72,7 @@ export function logOf({
   }
 }
 
-/** A cluster that nobody has named is called after its id, so that two of them still differ. */
+/** A cluster without a name is called after its id, so that two of them still differ. */
 export function clusterName({
   ports: { cluster },
   options,

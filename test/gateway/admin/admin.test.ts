@@ -159,7 +159,7 @@ test('the cluster and its brokers are shown', async (t) => {
   const { api, ports } = await openGateway(t)
   await api.get('/v1/cluster').expect({
     id: 'c0ffee',
- name: 'cluster-c0ff',
+    name: 'cluster-c0ff',
     broker: '1',
     version: '0.0.0-test',
     brokerCount: 3,

@@ -5,7 +5,7 @@ const PHONE = { width: 390, height: 844 }
 const DESK = { width: 1280, height: 800 }
 /** True once the page has rendered the API reference. */
 const IS_SHOWN = `document.body.innerText.includes('/v1/topics')`
-const IDS_NOT_VISIBLE = `((ids) => ids.filter((id) => !document.querySelector('main [href="/docs/api/' + id + '"]')?.checkVisibility()))`
+const IDS_NOT_VISIBLE = `((ids) => ids.filter((id) => !document.querySelector('main [href$="/docs/api/' + id + '"]')?.checkVisibility()))`
 /** Whether an injected script runs. The page's security policy must forbid that. */
 const RUNS_A_SCRIPT = `{
   const script = document.createElement('script')
