@@ -57,8 +57,8 @@ export function Access({ params: [tab = ''] }: ScreenProps) {
       {isOpen ? (
         <Empty title="This cluster asks for no key">
           <p class="muted">
-            Every client that reaches this broker may read, change and delete everything. The first key ends that, and
-            starts the audit log. <a href={docsLink('access')}>How access control works</a>
+            Every client that reaches this broker may read, change and delete everything. The first key ends
+            that, and starts the audit log. <a href={docsLink('access')}>How access control works</a>
           </p>
           {create}
         </Empty>

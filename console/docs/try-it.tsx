@@ -49,9 +49,6 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
   const [call, setCall] = useState<Call>({ ...example, body, needsKey })
   const [progress, setProgress] = useState<Progress | undefined>(undefined)
   const [isAsking, setAsking] = useState(false)
-  const topic = String(call.params?.['topic'] ?? '')
-  const deletion = isAsking ? deletionBy(operationId, call) : undefined
-  const loss = useLoss(topic, deletion, Date.now)
   const exchange = useRef<Exchange | undefined>(undefined)
   useEffect(() => () => exchange.current?.stop(), [])
 
@@ -97,21 +94,37 @@ export function TryIt({ operation, needsKey, onClose }: Trial & { onClose: () =>
         )}
       </div>
       {isAsking && (
-        <Confirm
-          title={`${summary}?`}
-          verb="Send the request"
-          name={loss.needsName ? topic : operationId === 'recoverCluster' ? clusterName.value : undefined}
-          isInvalid={loss.isCounting}
-          command={curlOf(call)}
-          act={async () => start()}
-          onClose={() => setAsking(false)}
-        >
-          <p>This changes the cluster at {location.host}, and may be permanent.</p>
-          {deletion && <LossNote loss={loss} />}
-          {operationId === 'createKey' && !needsKey && <p>{FIRST_KEY_WARNING}</p>}
-        </Confirm>
+        <ConfirmCall operation={operation} call={call} onSend={start} onClose={() => setAsking(false)} />
       )}
     </Dialog>
+  )
+}
+
+interface ConfirmCallProps {
+  operation: Operation
+  call: Call
+  onSend: () => void
+  onClose: () => void
+}
+
+function ConfirmCall({ operation: { operationId, summary }, call, onSend, onClose }: ConfirmCallProps) {
+  const topic = String(call.params?.['topic'] ?? '')
+  const deletion = deletionBy(operationId, call)
+  const loss = useLoss(topic, deletion, Date.now)
+  return (
+    <Confirm
+      title={`${summary}?`}
+      verb="Send the request"
+      name={loss.needsName ? topic : operationId === 'recoverCluster' ? clusterName.value : undefined}
+      isInvalid={loss.isCounting}
+      command={curlOf(call)}
+      act={async () => onSend()}
+      onClose={onClose}
+    >
+      <p>This changes the cluster at {location.host}, and may be permanent.</p>
+      {deletion && <LossNote loss={loss} />}
+      {operationId === 'createKey' && call.needsKey !== true && <p>{FIRST_KEY_WARNING}</p>}
+    </Confirm>
   )
 }
 

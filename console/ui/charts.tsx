@@ -68,17 +68,7 @@ interface TimeChartProps extends Frame {
 
 /** Stacked areas from zero, ending at the present. It shows the values under the pointer. */
 export function TimeChart(props: TimeChartProps) {
-  const {
-    label,
-    unit,
-    fromMs,
-    toMs,
-    timesMs,
-    series,
-    events = [],
-    knownFromMs = fromMs,
-    height = 180,
-  } = props
+  const { label, unit, fromMs, toMs, timesMs, series, events = [], height = 180 } = props
   const [ref, width] = useWidth()
   const [pointerX, setPointerX] = useState<number>()
   const bottom = height - AXIS
@@ -104,23 +94,7 @@ export function TimeChart(props: TimeChartProps) {
       onPointerLeave={({ pointerType }) => pointerType === 'mouse' && setPointerX(undefined)}
     >
       <svg width="100%" height={height} role="img" aria-label={label}>
-        {knownFromMs > fromMs && (
-          <rect class="unknown" x={left} y={TOP} width={x(knownFromMs) - left} height={bottom - TOP} />
-        )}
-        <text y={10}>{unit}</text>
-        {ticks.map((tick) => (
-          <>
-            <path class="grid" d={`M${left} ${y(tick)}H${width}`} />
-            <text x={left - 8} y={y(tick) + 4} text-anchor="end">
-              {countText(tick)}
-            </text>
-          </>
-        ))}
-        {x(knownFromMs) - left > labelWidth('not recorded') && (
-          <text x={(left + x(knownFromMs)) / 2} y={bottom - 8} text-anchor="middle">
-            not recorded
-          </text>
-        )}
+        <Axes {...props} {...{ x, y, ticks, width }} />
         {timesMs.length > 0 &&
           series.map(({ hue }, index) => (
             <g class={hue}>
@@ -138,17 +112,6 @@ export function TimeChart(props: TimeChartProps) {
             </text>
           ))}
         </g>
-        {ageTicks(toMs - fromMs, width - left).map(({ ageMs, text }) => (
-          <text
-            x={x(toMs - ageMs)}
-            y={height - 3}
-            text-anchor={
-              ageMs === 0 ? 'end' : x(toMs - ageMs) < left + labelWidth(text) / 2 ? 'start' : 'middle'
-            }
-          >
-            {text}
-          </text>
-        ))}
       </svg>
       {pointerX !== undefined && (
         <Readout
@@ -158,6 +121,46 @@ export function TimeChart(props: TimeChartProps) {
         />
       )}
     </div>
+  )
+}
+
+interface AxesProps extends TimeChartProps {
+  x: (ms: number) => number
+  y: (value: number) => number
+  ticks: readonly number[]
+  width: number
+}
+
+function Axes({ unit, fromMs, toMs, knownFromMs = fromMs, x, y, ticks, width }: AxesProps) {
+  const [left, bottom] = [x(fromMs), y(0)]
+  const unknownWidth = x(knownFromMs) - left
+  return (
+    <>
+      <rect class="unknown" x={left} y={TOP} width={unknownWidth} height={bottom - TOP} />
+      {unknownWidth > labelWidth('not recorded') && (
+        <text x={left + unknownWidth / 2} y={bottom - 8} text-anchor="middle">
+          not recorded
+        </text>
+      )}
+      <text y={10}>{unit}</text>
+      {ticks.map((tick) => (
+        <>
+          <path class="grid" d={`M${left} ${y(tick)}H${width}`} />
+          <text x={left - 8} y={y(tick) + 4} text-anchor="end">
+            {countText(tick)}
+          </text>
+        </>
+      ))}
+      {ageTicks(toMs - fromMs, width - left).map(({ ageMs, text }) => (
+        <text
+          x={Math.max(labelWidth(text) / 2, x(toMs - ageMs))}
+          y={bottom + AXIS - 3}
+          text-anchor={ageMs === 0 ? 'end' : 'middle'}
+        >
+          {text}
+        </text>
+      ))}
+    </>
   )
 }
 

@@ -28,11 +28,13 @@ export function useLoss(topic: string, deletion: Deletion | undefined, nowMs: ()
   const load = async (signal: AbortSignal): Promise<Loss> => {
     const path = { topic }
     const { partitions, config } = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
-    if (deletion?.kind === 'trim')
-      return lossIn(
-        partitions.filter(({ partition }) => partition === deletion.partition),
-        (_, { logStart = 0 }) => deletion.beforeOffset - logStart,
-      )
+    if (deletion?.kind === 'trim') {
+      const trimmed = partitions.filter(({ partition }) => partition === deletion.partition)
+      return {
+        ...lossIn(trimmed, (_, { logStart = 0 }) => deletion.beforeOffset - logStart),
+        precision: 'up to',
+      }
+    }
     if (deletion?.kind !== 'settings') return lossIn(partitions)
     const limits = loweredLimits(config, { ...config, ...deletion.config })
     if (limits === undefined) return lossIn([])

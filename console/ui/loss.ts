@@ -9,8 +9,8 @@ export interface Loss {
   readonly count: number
   /** Of how many. */
   readonly total: number
-  /** The count of a limit is an estimate, because brokers delete whole batches. */
-  readonly isEstimate: boolean
+  /** Brokers delete only whole batches, so a trim may take fewer records, and a limit is an estimate. */
+  readonly precision?: 'about' | 'up to'
   /** Partitions whose records could not be counted. */
   readonly unknownCount: number
 }
@@ -40,7 +40,7 @@ export function lossIn(
   partitions: readonly Partition[],
   share: (records: number, partition: Partition) => number = (records) => records,
 ): Loss {
-  const loss = { count: 0, total: 0, isEstimate: false, unknownCount: 0 }
+  const loss = { count: 0, total: 0, unknownCount: 0 }
   for (const partition of partitions) {
     const records = recordsIn(partition)
     if (records === undefined) loss.unknownCount++
@@ -63,7 +63,7 @@ export function lossAtLimits(
   return {
     count,
     total: Math.max(count, bySize.total),
-    isEstimate: true,
+    precision: 'about',
     unknownCount: Math.max(bySize.unknownCount, old?.missingPartitions.length ?? 0),
   }
 }
@@ -71,13 +71,13 @@ export function lossAtLimits(
 export const isHarmless = (loss: Loss | undefined): boolean => loss?.count === 0 && loss.unknownCount === 0
 
 export function lossText(loss: Loss): string {
-  const { count, total, isEstimate, unknownCount } = loss
-  if (isHarmless(loss)) return `This deletes no records${isEstimate ? ' now' : ''}.`
+  const { count, total, precision, unknownCount } = loss
+  if (isHarmless(loss)) return `This deletes no records${precision === 'about' ? ' now' : ''}.`
   if (unknownCount > 0) {
     const known = count === 0 ? 'may delete records' : `deletes ${plural(count, 'record')} or more`
     return `This ${known}: ${plural(unknownCount, 'partition')} cannot be counted now.`
   }
   if (count === total)
     return `This deletes ${count === 1 ? 'the only record' : `all ${plural(count, 'record')}`}.`
-  return `This deletes ${isEstimate ? 'about ' : ''}${countText(count)} of ${plural(total, 'record')}.`
+  return `This deletes ${precision === undefined ? '' : `${precision} `}${countText(count)} of ${plural(total, 'record')}.`
 }

@@ -125,4 +125,15 @@ test('from an open cluster to a key for a service', WITH_BROWSER, async (t) => {
     assert.deepEqual(await accessibilityFindings(page), [])
     await page.setViewportSize(DESKTOP)
   })
+
+  await t.test('a search of a long log says that it has not seen all of it, and reads on', async () => {
+    const fail = () =>
+      fetch(`${url}/v1/keys/AAAAAAAAAAAA`, { method: 'PATCH', headers: bearer(admin) }).then((answer) =>
+        answer.text(),
+      )
+    for (let round = 0; round < 40; round++) await Promise.all(Array.from({ length: 25 }, fail))
+    await page.getByText('0 of the newest 1,000 events match.').waitFor()
+    await page.getByRole('button', { name: /^Read older events/ }).click()
+    await page.getByText(/^1 of all 1,0\d\d events matches\./).waitFor()
+  })
 })
