@@ -56,7 +56,7 @@ test('the console logs in at an OpenID provider', WITH_BROWSER, async (t) => {
       )
       await page.keyboard.press('Escape')
       // This is what the browser does when the cookie expires.
-      await page.context().clearCookies({ name: 'synod' })
+      await page.context().clearCookies({ name: /^synod-/ })
       await page.getByText('Your login has expired').waitFor()
       await leave(page)
       await account(page).waitFor()
@@ -77,7 +77,7 @@ test('the console logs in at an OpenID provider', WITH_BROWSER, async (t) => {
     // Holding the page's next question keeps a renewal from overtaking the logout.
     await page.route('**/v1/whoami', async (route) => {
       if (route.request().headers()['authorization'] === undefined)
-        await page.context().clearCookies({ name: 'synod' })
+        await page.context().clearCookies({ name: /^synod-/ })
       await route.continue()
     })
     await page.getByText('Your login has expired').waitFor()
