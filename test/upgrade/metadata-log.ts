@@ -77,6 +77,7 @@ export const SAMPLE_LOG = [
     by: BY_KEY,
   },
   { kind: 'deleteIssuer', name: 'machines', ifVersion: 'v1', by: BY_KEY },
+  { kind: 'renameCluster', name: 'prod-eu' },
   {
     kind: 'revokeKey',
     id: KEY.id,
