@@ -1748,6 +1748,15 @@ components:
           maximum: 9007199254740991
           description: Bytes of the value, which follows the header; a tombstone has none.
           format: int64
+        appendedAt:
+          type: string
+          format: date-time
+          description: The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+        headerList:
+          type: array
+          items:
+            $ref: "#/components/schemas/ListedHeader"
+          description: All headers in their order, if a name is repeated. Not sent to groups.
       required:
         - topic
         - partition
@@ -1755,6 +1764,16 @@ components:
         - timestamp
       additionalProperties: false
       description: A record whose value follows the header.
+    ListedHeader:
+      type: object
+      properties:
+        name:
+          type: string
+        base64:
+          type: string
+      required:
+        - name
+        - base64
     SnapshotEvent:
       type: object
       properties:

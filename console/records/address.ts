@@ -1,10 +1,14 @@
-import type { TailQuery } from './tail/messages.ts'
+import type { TailQuery, TailView } from './tail/messages.ts'
 import type { RecordPosition } from './tail/record-stream.ts'
 import { parseFilter } from './values/filter.ts'
+import { unquoted } from './values/json.ts'
+
+const COLUMNS_MAX = 24
 
 /*
- * The fragment of the Records tab: `at=2:6302` is the open record, `view=json` turns the columns off, and `filter`,
- * `partition`, `from` and `to` are the query. `from` and `to` are start positions of the API.
+ * The fragment of the Records tab: `at=2:6302` is the open record, and `as=hex` its notation. `columns=id,user.name`
+ * chooses the columns, and `view=json` turns them off. `filter`, `partition`, `from`, `to` and `clock=producer` are the query.
+ * `from` and `to` are start positions of the API.
  */
 
 export function queryIn(topic: string, view: URLSearchParams): TailQuery {
@@ -17,7 +21,20 @@ export function queryIn(topic: string, view: URLSearchParams): TailQuery {
     from,
     to: from === undefined ? undefined : (view.get('to') ?? undefined),
     filter: 'terms' in parseFilter(filter) ? filter : '',
+    clock: view.get('clock') === 'producer' ? 'producer' : 'stored',
   }
+}
+
+export function columnsIn(view: URLSearchParams): TailView['columns'] {
+  if (view.get('view') === 'json') return []
+  const names = view.get('columns')?.match(/"(?:[^"\\]|\\.)*"|[^,]+/g)
+  return names ? [...new Set(names.map(unquoted))].slice(0, COLUMNS_MAX) : 'automatic'
+}
+
+export function columnsView(columns: TailView['columns']): Record<string, string | undefined> {
+  const names = columns === 'automatic' ? [] : columns
+  const quoted = names.map((name) => (/^[\w.@$-]+$/.test(name) ? name : JSON.stringify(name)))
+  return { columns: quoted.join(','), view: columns.length === 0 ? 'json' : undefined }
 }
 
 export function positionIn(text: string | null | undefined): RecordPosition | undefined {
@@ -32,7 +49,8 @@ export function positionText({ partition, offset }: RecordPosition): string {
 /** Undefined unless the start position is a time. */
 export function timeIn(position: string | undefined): number | undefined {
   const timeMs = position?.startsWith('time:') === true ? Date.parse(position.slice(5)) : Number.NaN
-  return Number.isNaN(timeMs) ? undefined : timeMs
+  // Brokers accept no other years, and say so.
+  return timeMs >= 0 && timeMs < Date.UTC(10_000, 0) ? timeMs : undefined
 }
 
 export function timePosition(timeMs: number): string {

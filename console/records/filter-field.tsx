@@ -10,10 +10,11 @@ const EXAMPLES = [
   ['delay>60', 'compares a field'],
   ['origin:ORD', 'equals, in any case'],
   ['user.name:A*', 'nested field, wildcard'],
+  ['paidAt:2026-01-31', 'any time of that day'],
   ['-origin:PHX', 'excludes'],
   ['key:LIT', 'the key'],
   ['header.source:usgs', 'a header'],
-  ['"some text"', 'anywhere in key or value'],
+  ['"some text"', 'anywhere in the record'],
 ]
 
 /** A filter applies when the user pauses typing. One with a mistake leaves the last good one in place. */
@@ -22,12 +23,18 @@ export function FilterField({ note }: { note: string }) {
   const [text, setText] = useState(applied)
   const [settled, setSettled] = useState(applied)
   const input = useRef<HTMLInputElement>(null)
+  // Back skips the steps of typing one filter, but not the filter before it.
+  const isTyping = useRef(false)
   const apply = (): void => {
     setSettled(text)
-    if (text !== applied && 'terms' in parseFilter(text))
-      setView({ filter: text }, { replace: applied !== '' && text !== '' })
+    if (text === applied || !('terms' in parseFilter(text))) return
+    setView({ filter: text }, { replace: isTyping.current })
+    isTyping.current = document.activeElement === input.current
   }
-  useEffect(() => setText(applied), [applied])
+  useEffect(() => {
+    if (text !== applied) isTyping.current = false
+    setText(applied)
+  }, [applied])
   useEffect(() => {
     const timer = setTimeout(apply, TYPING_MS)
     return () => clearTimeout(timer)
@@ -56,6 +63,7 @@ export function FilterField({ note }: { note: string }) {
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
           onKeyDown={onKeyDown}
+          onBlur={() => (isTyping.current = false)}
         />
         <span class="small faint">
           {text === '' ? (
@@ -70,7 +78,10 @@ export function FilterField({ note }: { note: string }) {
       <div id="filter-help" class="panel small">
         {mistake !== undefined && (
           <p class="trouble" role="alert">
-            {mistake}
+            {mistake}{' '}
+            {applied !== '' && applied !== text
+              ? 'The list still has the last filter.'
+              : 'The list is not filtered.'}
           </p>
         )}
         {text === '' && (

@@ -2,10 +2,11 @@ import { useState } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
 import { Button, Field, Segmented } from '../ui/controls.tsx'
 import { Dialog } from '../ui/dialog.tsx'
-import { countText } from '../ui/format.ts'
+import type { View } from '../ui/links.ts'
 import { setView } from '../ui/router.ts'
-import { inputTime, parseInputTime, shortTimeText, zoneName } from '../ui/time.ts'
+import { inputTime, parseInputTime, zoneName } from '../ui/time.ts'
 import { isOffset, timeIn, timePosition } from './address.ts'
+import { usualRanges } from './range.ts'
 import type { TailQuery } from './tail/messages.ts'
 
 const KINDS = [
@@ -14,18 +15,11 @@ const KINDS = [
   ['time', 'Time'],
   ['offset', 'Offset'],
 ] as const
+const CLOCKS = [
+  ['stored', 'When stored'],
+  ['producer', 'Producer’s time'],
+] as const
 const DEFAULT_AGE_MS = 15 * 60_000
-
-export function startText({ from, to }: TailQuery): string {
-  const [fromMs, toMs] = [timeIn(from), timeIn(to)]
-  const start =
-    fromMs === undefined
-      ? isOffset(from)
-        ? `offset ${countText(Number(from))}`
-        : from
-      : shortTimeText(fromMs)
-  return `${start ?? 'now'}${toMs === undefined ? '' : ` to ${shortTimeText(toMs)}`}`
-}
 
 function kindOf({ from }: TailQuery): (typeof KINDS)[number][0] {
   if (from === undefined) return 'now'
@@ -41,26 +35,49 @@ interface FieldsProps {
 /** Chooses where reading starts. Its time range is the keyboard's alternative to dragging in the time bar. */
 export function FromDialog({ topic, query, onClose }: FieldsProps & { onClose: () => void }) {
   const [kind, setKind] = useState(kindOf(query))
+  const [clock, setClock] = useState(query.clock)
+  const read = (range: View): void => {
+    setView({ ...range, clock: clock === 'producer' ? clock : undefined })
+    onClose()
+  }
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const data = new FormData(event.target as HTMLFormElement)
     const field = (name: string) => (data.get(name) as string | null) || undefined
     const time = (name: string) => field(name) && timePosition(parseInputTime(field(name)!))
     if (kind === 'offset')
-      setView({ from: Number(field('offset')), partition: field('partition'), to: undefined })
-    else setView({ from: kind === 'earliest' ? kind : time('from'), to: time('to') })
-    onClose()
+      read({ from: Number(field('offset')), partition: field('partition'), to: undefined })
+    else read({ from: kind === 'earliest' ? kind : time('from'), to: time('to') })
   }
   return (
     <Dialog label="Read from" class="from-dialog" onClose={onClose}>
       <form class="stack" onSubmit={submit}>
         <h2>Read from</h2>
+        <div class="row">
+          {usualRanges(Date.now()).map(([name, fromMs, toMs]) => (
+            <Button onClick={() => read({ from: timePosition(fromMs), to: toMs && timePosition(toMs) })}>
+              {name}
+            </Button>
+          ))}
+        </div>
         <div>
           <Segmented label="Start" options={KINDS} value={kind} onChange={setKind} />
         </div>
         {kind === 'now' && <p class="muted">Shows the latest records and each new one, newest first.</p>}
-        {kind === 'earliest' && <p class="muted">Reads the whole topic, oldest first.</p>}
-        {kind === 'time' && <TimeFields query={query} />}
+        {kind === 'earliest' && <p class="muted">Starts with the oldest record that is still stored.</p>}
+        {kind === 'time' && (
+          <>
+            <TimeFields query={query} />
+            <div>
+              <Segmented label="Kind of time" options={CLOCKS} value={clock} onChange={setClock} />
+            </div>
+            <p class="small muted">
+              {clock === 'stored'
+                ? 'The time at which a broker stored the record. A producer can give it another time.'
+                : 'The timestamp that the producer set. It has no index, so every record has to be read.'}
+            </p>
+          </>
+        )}
         {kind === 'offset' && <OffsetFields topic={topic} query={query} />}
         <div class="row">
           <Button type="submit" look="primary">

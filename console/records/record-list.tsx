@@ -1,15 +1,30 @@
 import { useRef } from 'preact/hooks'
+import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText, plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
-import { clockText, zoneName } from '../ui/time.ts'
+import { clockText, dayText, zoneName } from '../ui/time.ts'
 import { positionText } from './address.ts'
-import type { GapRow, RecordRow, Snapshot } from './tail/messages.ts'
+import type { GapRow, RecordRow, Snapshot, TailQuery } from './tail/messages.ts'
 import { Tokens } from './tokens.tsx'
 import { useRowKeys, useScrolling } from './use-scrolling.ts'
 import type { TailControl } from './use-tail.ts'
 import type { Column } from './values/columns.ts'
 
 const KEY_CHARACTERS_MAX = 24
+/** A column that would be narrower makes the list scroll sideways. */
+const COLUMN_CHARACTERS_MIN = 10
+const BOTH_CLOCKS = ['stored', 'producer'] as const
+const CLOCK_NAMES = { stored: 'Stored', producer: 'Producer’s time' }
+
+interface Layout {
+  /** The first one orders the list. */
+  readonly clocks: readonly TailQuery['clock'][]
+  readonly columns: readonly Column[]
+  readonly isNarrow: boolean
+  readonly hasMs: boolean
+  /** Whether partition and offset are shown. */
+  readonly hasPlace: boolean
+}
 
 interface RecordListProps {
   tail: TailControl
@@ -31,12 +46,28 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
     setView({ at: position })
   }
   useRowKeys(tail, snapshot, scrolling, open)
-  const template = useTemplate(records, columns)
+  const { clock } = tail.query
+  // Beside the record panel, the values need the room. The panel has the rest.
+  const isCompact = open !== undefined || isNarrow
+  const both = clock === 'stored' ? BOTH_CLOCKS : BOTH_CLOCKS.toReversed()
+  const clocks = snapshot.hasTwoTimes && !isCompact ? both : [clock]
+  const layout = {
+    clocks,
+    columns,
+    isNarrow,
+    hasMs: clocks.length === 1 && !isCompact,
+    hasPlace: isNarrow || !isCompact,
+  }
+  const template = useTemplate(records, layout)
   return (
     <div
       ref={ref}
       class={`record-list mono${isNarrow ? ' narrow' : ''}`}
-      style={{ '--row': `${rowHeight}px`, '--columns': template }}
+      style={{
+        '--row': `${rowHeight}px`,
+        '--columns': template,
+        '--lead': clocks.length + (layout.hasPlace ? 4 : 2),
+      }}
       role="grid"
       aria-label="Records"
       aria-rowcount={length + 1}
@@ -46,7 +77,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
       tabIndex={0}
       onScroll={scrolling.report}
     >
-      <Header columns={columns} isHidden={isNarrow} />
+      <Header layout={layout} />
       <div
         role="rowgroup"
         style={{ height: `${length * rowHeight}px`, paddingTop: `${first * rowHeight}px` }}
@@ -60,7 +91,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
               key={first + index}
               row={row}
               index={first + index}
-              columns={columns}
+              layout={layout}
               isSelected={positionText(row) === selected}
               onPick={pick}
             />
@@ -72,34 +103,63 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
 }
 
 /** The widths of the columns. They only grow, so that the table keeps still. */
-function useTemplate(records: readonly RecordRow[], columns: readonly Column[]): string {
-  const widths = useRef({ offset: 6, key: 4 }).current
-  for (const { offset, key } of records) {
-    widths.offset = Math.max(widths.offset, countText(offset).length)
-    widths.key = Math.max(widths.key, key.map(({ text }) => text).join('').length)
+function useTemplate(records: readonly RecordRow[], { clocks, columns, hasMs, hasPlace }: Layout): string {
+  const widths = useRef({ offset: 6, key: 3, stored: 6, producer: 6 }).current
+  for (const row of records) {
+    widths.offset = Math.max(widths.offset, countText(row.offset).length)
+    widths.key = Math.max(widths.key, row.key.map(({ text }) => text).join('').length)
+    for (const clock of clocks) widths[clock] = Math.max(widths[clock], dayText(row[`${clock}Ms`]).length)
   }
-  const values = columns.map(({ characters }) => `minmax(${Math.min(characters, 6)}ch, ${characters + 4}fr)`)
+  const lead = [
+    ...clocks.map((clock) => widths[clock] + (hasMs ? 13 : 9)),
+    ...(hasPlace ? [3, widths.offset] : []),
+    Math.min(KEY_CHARACTERS_MAX, widths.key) + 2,
+  ]
+  const values = columns.map(
+    ({ characters }) => `minmax(${Math.min(characters + 2, COLUMN_CHARACTERS_MIN)}ch, ${characters + 2}fr)`,
+  )
   // On a wide screen, an empty last column keeps the others close together.
-  const roomy = columns.reduce((sum, { characters }) => sum + characters + 10, 44)
+  const roomy = [...lead, ...columns.map(({ characters }) => characters + 6)].reduce(
+    (sum, each) => sum + each + 3,
+    0,
+  )
   const rest = columns.length === 0 ? 'minmax(0, 1fr)' : `${values.join(' ')} max(0px, 100% - ${roomy}ch)`
-  return `12ch 3ch ${widths.offset}ch ${Math.min(KEY_CHARACTERS_MAX, widths.key) + 2}ch ${rest}`
+  return `${lead.join('ch ')}ch ${rest}`
 }
 
-function Header({ columns, isHidden }: { columns: readonly Column[]; isHidden: boolean }) {
+function Header({ layout: { clocks, columns, isNarrow, hasPlace } }: { layout: Layout }) {
   return (
-    <div class={isHidden ? 'visually-hidden' : 'record-row record-header'} role="row" aria-rowindex={1}>
-      <span role="columnheader">Time, {zoneName()}</span>
-      <span role="columnheader" class="number" title="Partition" aria-label="Partition">
-        P
-      </span>
-      <span role="columnheader" class="number">
-        Offset
-      </span>
+    <div class={isNarrow ? 'visually-hidden' : 'record-row record-header'} role="row" aria-rowindex={1}>
+      {clocks.map((clock, index) => (
+        <span role="columnheader">
+          {index === 0 ? (
+            `${CLOCK_NAMES[clock]}, ${zoneName()}`
+          ) : (
+            <button
+              type="button"
+              title="Use this time for the order and for ranges"
+              onClick={() => setView({ clock: clock === 'producer' ? clock : undefined })}
+            >
+              {CLOCK_NAMES[clock]}
+            </button>
+          )}
+        </span>
+      ))}
+      {hasPlace && (
+        <>
+          <span role="columnheader" class="number" title="Partition" aria-label="Partition">
+            P
+          </span>
+          <span role="columnheader" class="number">
+            Offset
+          </span>
+        </>
+      )}
       <span role="columnheader">Key</span>
       {columns.length === 0 && <span role="columnheader">Value</span>}
       {columns.map(({ name, isNumeric }) => (
-        <span role="columnheader" class={isNumeric ? 'mono number' : 'mono'}>
-          {name || '""'}
+        <span role="columnheader" class={isNumeric ? 'mono number' : 'mono'} title={name}>
+          <ExactText text={name} />
         </span>
       ))}
     </div>
@@ -109,12 +169,13 @@ function Header({ columns, isHidden }: { columns: readonly Column[]; isHidden: b
 interface RowProps {
   row: RecordRow
   index: number
-  columns: readonly Column[]
+  layout: Layout
   isSelected: boolean
   onPick: (position: string) => void
 }
 
-function Row({ row, index, columns, isSelected, onPick }: RowProps) {
+function Row({ row, index, layout, isSelected, onPick }: RowProps) {
+  const { clocks, columns, isNarrow, hasMs, hasPlace } = layout
   const position = positionText(row)
   // In a live list, the row would be gone before the button is released.
   const pick = (event: MouseEvent) => event.button === 0 && onPick(position)
@@ -127,23 +188,42 @@ function Row({ row, index, columns, isSelected, onPick }: RowProps) {
       aria-selected={isSelected}
       onMouseDown={pick}
     >
-      <span role="gridcell" class="faint">
-        {clockText(row.timeMs)}
-      </span>
-      <span role="gridcell" class="number">
-        {row.partition}
-      </span>
-      <span role="gridcell" class="number">
-        {countText(row.offset)}
-      </span>
+      {clocks.map((clock) => (
+        <span role="gridcell" class="faint">
+          {`${dayText(row[`${clock}Ms`])} ${clockText(row[`${clock}Ms`]).slice(0, hasMs ? 12 : 8)}`}
+        </span>
+      ))}
+      {hasPlace && (
+        <>
+          <span role="gridcell" class="number faint">
+            {row.partition}
+          </span>
+          <span role="gridcell" class="number faint">
+            {countText(row.offset)}
+          </span>
+        </>
+      )}
       <span role="gridcell">
         <Tokens tokens={row.key} />
       </span>
-      {row.cells.map((cell, column) => (
-        <span role="gridcell" class={!row.hasColumns ? 'whole' : columns[column]?.isNumeric ? 'number' : ''}>
-          <Tokens tokens={cell} />
+      {isNarrow && row.hasColumns ? (
+        <span role="gridcell" class="whole">
+          {row.cells.map((cell) => (
+            <span class="part">
+              <Tokens tokens={cell} />
+            </span>
+          ))}
         </span>
-      ))}
+      ) : (
+        row.cells.map((cell, column) => (
+          <span
+            role="gridcell"
+            class={!row.hasColumns ? 'whole' : columns[column]?.isNumeric ? 'number' : ''}
+          >
+            <Tokens tokens={cell} />
+          </span>
+        ))
+      )}
     </div>
   )
 }

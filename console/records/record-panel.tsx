@@ -8,35 +8,51 @@ import { useQuery } from '../api/hooks.ts'
 import { openStream, type StreamHandle } from '../api/streams.ts'
 import type { Problem, Schemas } from '../api/types.ts'
 import { BrokerMark } from '../ui/brokers.tsx'
-import { Button, CopyButton } from '../ui/controls.tsx'
+import { Button, CopyButton, Segmented } from '../ui/controls.tsx'
+import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText, plural, UNKNOWN } from '../ui/format.ts'
 import { Icon } from '../ui/icon.tsx'
 import { partitionLink, recordLink } from '../ui/links.ts'
+import { setView, view } from '../ui/router.ts'
 import { ProblemNote, Waiting } from '../ui/states.tsx'
 import { dateTimeText } from '../ui/time.ts'
+import { Actions, type FieldActions } from './json-lines.tsx'
 import { draftOf } from './produce/draft.ts'
 import { openProduce } from './produce/produce.tsx'
 import { RecordValue, useBlobUrl } from './record-value.tsx'
 import type { Received } from './tail/messages.ts'
+import { headersOf, keyOf, timesOf } from './tail/received.ts'
 import type { Presentation, RecordPosition, ShownRecord } from './tail/record-stream.ts'
 import { rasterType, textOf } from './values/bytes.ts'
 
+const LABELS = { json: 'JSON', text: 'Text', hex: 'Hex', image: 'Image' }
 const EXTENSIONS = { json: 'json', text: 'txt', bytes: 'bin' }
 
 interface RecordPanelProps {
   topic: Schemas['Topic']
   position: RecordPosition
+  actions: FieldActions
   onClose: () => void
 }
 
 /** One record. It is read on its own, so a link to it works wherever the list is. */
-export function RecordPanel({ topic, position, onClose }: RecordPanelProps) {
+export function RecordPanel({ topic, position, actions, onClose }: RecordPanelProps) {
   const [update, setUpdate] = useState<ShownRecord | { problem: Problem }>()
   const stream = useRef<StreamHandle<Presentation>>(undefined)
-  useEffect(
-    () => (stream.current = openStream('record', { topic: topic.name, ...position }, setUpdate)).close,
-    [],
-  )
+  const [more, setMore] = useState(0)
+  const [toggled, setToggled] = useState<readonly number[]>([])
+  const toggle = (index: number) =>
+    setToggled((old) => (old.includes(index) ? old.filter((each) => each !== index) : [...old, index]))
+  const presentation = { notation: view.value.get('as') ?? undefined, more, toggled }
+  useEffect(() => stream.current?.send(presentation), Object.values(presentation))
+  useEffect(() => {
+    stream.current = openStream('record', { topic: topic.name, ...position, presentation }, setUpdate)
+    return stream.current.close
+  }, [])
+  const chooseNotation = (notation: string): void => {
+    setMore(0)
+    setView({ as: notation === shown?.notations[0] ? undefined : notation }, { replace: true })
+  }
   const shown = update && 'record' in update ? update : undefined
   const record = useMemo(() => shown?.record, [shown === undefined])
   const { partition, offset } = position
@@ -47,16 +63,29 @@ export function RecordPanel({ topic, position, onClose }: RecordPanelProps) {
         <h2>
           {topic.name} / {partition} / {countText(offset)}
         </h2>
-        <p class="small faint">{record && `${dateTimeText(record.timestamp)} · ${sizeText(record)}`}</p>
+        <p class="small faint">{record && <Summary record={record} />}</p>
+        {shown && shown.notations.length > 1 && (
+          <Segmented
+            label="Show the value as"
+            options={shown.notations.map((each) => [each, LABELS[each]] as const)}
+            value={shown.notation}
+            onChange={chooseNotation}
+          />
+        )}
         <Button look="plain" aria-label="Close the record" onClick={onClose}>
           <Icon name="close" />
         </Button>
       </header>
       {shown && record ? (
         <>
-          <RecordValue shown={shown} onChange={(presentation) => stream.current?.send(presentation)} />
-          <Facts topic={topic} record={record} />
-          <Actions record={record} />
+          <div class="record-body" tabIndex={0}>
+            <dl class="record-facts">
+              <Key record={record} actions={actions} />
+            </dl>
+            <RecordValue shown={shown} actions={actions} onToggle={toggle} onMore={() => setMore(more + 1)} />
+            <Facts topic={topic} record={record} actions={actions} />
+          </div>
+          <Buttons record={record} />
         </>
       ) : (
         <div class="record-value">
@@ -73,44 +102,65 @@ export function RecordPanel({ topic, position, onClose }: RecordPanelProps) {
   )
 }
 
-function sizeText({ form, value, contentType }: Received): string {
-  if (form === undefined) return 'tombstone'
-  return `${plural(value.length, 'byte')} · ${form === 'json' ? 'JSON' : (contentType?.split(';')[0] ?? form)}`
+function Summary({ record }: { record: Received }) {
+  const size = record.form === undefined ? 'tombstone' : plural(record.value.length, 'byte')
+  return <>{`Stored ${dateTimeText(timesOf(record).storedMs)} · ${size}`}</>
+}
+
+function Key({ record, actions }: { record: Received; actions: FieldActions }) {
+  const key = keyOf(record)
+  return (
+    <>
+      <dt>Key</dt>
+      <dd class="has-actions mono" tabIndex={-1}>
+        <ExactText text={key} />
+        {key !== undefined && <Actions actions={actions} path={undefined} value={record.keyBase64 ?? key} />}
+      </dd>
+      {record.appendedAt !== undefined && (
+        <>
+          <dt>Producer’s time</dt>
+          <dd>{dateTimeText(record.timestamp)}</dd>
+        </>
+      )}
+    </>
+  )
 }
 
 const pathOf = ({ topic, partition, offset }: Received) =>
   `/v1/topics/${topic}/partitions/${partition}/records/${offset}`
 
-function Facts({ topic, record }: { topic: Schemas['Topic']; record: Received }) {
-  const { partition, key, keyBase64 } = record
+function Facts({
+  topic,
+  record,
+  actions,
+}: Pick<RecordPanelProps, 'topic' | 'actions'> & { record: Received }) {
+  const { partition, form, contentType } = record
   const { data: place } = useQuery(
     pathOf(record),
     async (signal) => (await send(new Request(pathOf(record), { method: 'HEAD', signal }))).headers,
   )
   const [slot, ballot] = [place?.get('Record-Slot'), place?.get('Record-Ballot')]
-  const none = <span class="faint">none</span>
-  const binary = (base64: string) => (
-    <>
-      {base64} <span class="faint">base64</span>
-    </>
-  )
-  const headers = [
-    ...Object.entries(record.headers ?? {}),
-    ...Object.entries(record.headersBase64 ?? {}).map(([name, base64]) => [name, binary(base64)] as const),
-  ]
+  const headers = headersOf(record)
   return (
-    <dl class="record-facts" tabIndex={0}>
-      <dt>Key</dt>
-      <dd>{(key ?? keyBase64) === undefined ? none : <code>{key ?? binary(keyBase64!)}</code>}</dd>
+    <dl class="record-facts">
       <dt>Headers</dt>
       <dd>
-        {headers.length === 0
-          ? none
-          : headers.map(([name, value]) => (
-              <div class="mono">
-                <span class="muted">{name}:</span> {value}
-              </div>
-            ))}
+        {headers.length === 0 && <ExactText text={undefined} />}
+        {headers.map(({ name, text, base64 }) => (
+          <div class="has-actions mono" tabIndex={-1}>
+            <span class="muted">{name}:</span> <ExactText text={text} />
+            <Actions
+              actions={actions}
+              path={`header.${name}`}
+              value={/\p{Cs}/u.test(text) ? base64! : text}
+            />
+          </div>
+        ))}
+      </dd>
+      <dt>Content type</dt>
+      <dd>
+        <ExactText text={contentType} />
+        {form && <span class="faint"> · readers get {form === 'json' ? 'JSON' : form}</span>}
       </dd>
       <dt>Replicas</dt>
       <dd class="row">
@@ -135,7 +185,7 @@ function Facts({ topic, record }: { topic: Schemas['Topic']; record: Received })
   )
 }
 
-function Actions({ record }: { record: Received }) {
+function Buttons({ record }: { record: Received }) {
   const { topic, partition, offset, form, value } = record
   // With any other type, a browser could open the value as a page of this origin.
   const download = useBlobUrl(value, 'application/octet-stream')

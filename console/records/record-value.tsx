@@ -1,12 +1,12 @@
 import { useEffect, useMemo } from 'preact/hooks'
-import { Button, Segmented } from '../ui/controls.tsx'
+import { Button } from '../ui/controls.tsx'
+import { Remark } from '../ui/exact/exact-text.tsx'
 import { bytesText } from '../ui/format.ts'
-import type { Presentation, ShownRecord } from './tail/record-stream.ts'
+import { JsonLines, type FieldActions } from './json-lines.tsx'
+import type { ShownRecord } from './tail/record-stream.ts'
 import { Tokens } from './tokens.tsx'
 import { rasterType } from './values/bytes.ts'
 import { HEAD_BYTES } from './values/format.ts'
-
-const LABELS = { json: 'JSON', text: 'Text', hex: 'Hex', image: 'Image' }
 
 export function useBlobUrl(bytes: Uint8Array, type: string): string {
   const url = useMemo(
@@ -17,45 +17,50 @@ export function useBlobUrl(bytes: Uint8Array, type: string): string {
   return url
 }
 
-export function RecordValue({
-  shown,
-  onChange,
-}: {
+interface RecordValueProps {
   shown: ShownRecord
-  onChange: (presentation: Presentation) => void
-}) {
-  const { record, notation, notations, blocks, isWhole } = shown
+  actions: FieldActions
+  onToggle: (index: number) => void
+  onMore: () => void
+}
+
+export function RecordValue({ shown, actions, onToggle, onMore }: RecordValueProps) {
+  const { record, notation, lines, blocks, isWhole } = shown
   // The same elements let Preact skip thousands of tokens when the list beside them changes.
-  const text = useMemo(
-    () =>
-      blocks.map((block) => (
-        <pre>
-          <Tokens tokens={block} />
-        </pre>
-      )),
-    [blocks],
-  )
+  const content = useMemo(() => {
+    if (notation === 'image') return <Picture bytes={record.value} />
+    if (notation === 'json') return <JsonLines lines={lines} actions={actions} onToggle={onToggle} />
+    return blocks.map((block, index) => (
+      <pre>
+        <Tokens tokens={block} keepsLines edges={[index === 0, index === blocks.length - 1]} />
+      </pre>
+    ))
+  }, [shown, actions])
+  const size = bytesText(record.value.length)
   return (
-    <div class={`record-value ${notation}`} role="group" aria-label="Value" tabIndex={0}>
-      {notations.length > 1 && (
-        <Segmented
-          label="Show the value as"
-          options={notations.map((each) => [each, LABELS[each]] as const)}
-          value={notation}
-          onChange={(each) => onChange({ notation: each, isWhole: false })}
-        />
-      )}
-      {!isWhole && (
+    <div class={`record-value ${notation}`} role="group" aria-label="Value">
+      {!isWhole && notation !== 'json' && (
         <p class="row small muted">
-          This is the first {bytesText(HEAD_BYTES)} of {bytesText(record.value.length)}.
-          <Button look="small" onClick={() => onChange({ notation, isWhole: true })}>
+          This is the first {bytesText(HEAD_BYTES)} of {size}.
+          <Button look="small" onClick={onMore}>
             Show all
           </Button>
         </p>
       )}
-      {notation === 'image' ? <Picture bytes={record.value} /> : text}
+      {content}
+      {!isWhole && notation === 'json' && (
+        <p class="row small muted">
+          This is only a part of {size}.
+          <Button look="small" onClick={onMore}>
+            Show more
+          </Button>
+        </p>
+      )}
       {record.value.length === 0 && (
         <p class="faint">{record.form ? 'The value is empty.' : 'A tombstone has no value.'}</p>
+      )}
+      {isWhole && notation === 'text' && record.value.at(-1) === 0x0a && (
+        <Remark>ends with a line feed</Remark>
       )}
     </div>
   )

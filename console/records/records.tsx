@@ -1,34 +1,34 @@
-import { curlOf } from '../../src/snippets/curl.ts'
-import { isLoggedIn } from '../api/caller.ts'
-import { currentBroker } from '../api/connection.ts'
+import { useMemo } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
-import { Button, CodeLine } from '../ui/controls.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
-import { Empty, ProblemNote, Waiting } from '../ui/states.tsx'
+import { ProblemNote } from '../ui/states.tsx'
 import { useWidth } from '../ui/use-width.ts'
-import { positionIn, positionText, queryIn } from './address.ts'
-import { openProduce } from './produce/produce.tsx'
+import { columnsIn, positionIn, positionText, queryIn } from './address.ts'
+import { columnNames, toggleColumn } from './columns-dialog.tsx'
+import type { FieldActions } from './json-lines.tsx'
+import { NoRows } from './no-rows.tsx'
 import { Progress } from './progress.tsx'
 import { RecordList } from './record-list.tsx'
 import { RecordPanel } from './record-panel.tsx'
 import { TimeBar } from './time-bar.tsx'
 import { Toolbar } from './toolbar.tsx'
-import { useTail, type TailControl } from './use-tail.ts'
+import { useTail } from './use-tail.ts'
+import { termFor, termsOf } from './values/filter.ts'
 
 /** A narrower list gives each record two lines. */
-const ONE_LINE_WIDTH_MIN = 640
+const ONE_LINE_WIDTH_MIN = 560
 
 /** The Records tab of a topic. */
 export function Records({ topic }: { topic: Schemas['Topic'] }) {
   const [ref, width] = useWidth()
   const isNarrow = width < ONE_LINE_WIDTH_MIN
-  const wantsColumns = view.value.get('view') !== 'json'
-  const tail = useTail(queryIn(topic.name, view.value), wantsColumns && !isNarrow)
+  const columns = columnsIn(view.value)
+  const tail = useTail(queryIn(topic.name, view.value), isNarrow && columns === 'automatic' ? [] : columns)
   const open = positionIn(view.value.get('at'))
   const closeRecord = (): void => {
     tail.change({ cursor: undefined })
-    setView({ at: undefined })
+    setView({ at: undefined, as: undefined })
     // The list is hidden behind the record on a phone, until the next frame.
     requestAnimationFrame(() =>
       ref.current?.querySelector<HTMLElement>('[role=grid]')?.focus({ preventScroll: true }),
@@ -42,10 +42,28 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
         ...(!tail.isLive && tail.snapshot?.phase === 'reading' && { isStopped: true }),
       })
   })
-  const { snapshot } = tail
+  const { snapshot, query } = tail
+  // A live list begins near the end. A partition whose start is unknown counts from 0.
+  const older = topic.partitions
+    .filter(({ partition }) => partition === (query.partition ?? partition))
+    .reduce((count, { logStart = 0 }) => count - logStart, tail.isLive ? (snapshot?.startSum ?? 0) : 0)
+  const names = columnNames(tail)
+  const actions = useMemo<FieldActions>(
+    () => ({
+      columns: names,
+      onColumn: (path) => toggleColumn(names, path),
+      onFilter(path, value) {
+        const terms = [...termsOf(query.filter).map(({ source }) => source), termFor(path, value)]
+        // On a phone, the record hides the list.
+        const isHidden = ref.current !== null && getComputedStyle(ref.current).visibility === 'hidden'
+        setView({ filter: [...new Set(terms)].join(' '), ...(isHidden && { at: undefined }) })
+      },
+    }),
+    [JSON.stringify(names), query.filter],
+  )
   return (
     <div class="records">
-      <Toolbar topic={topic} tail={tail} wantsColumns={wantsColumns} />
+      <Toolbar topic={topic} tail={tail} />
       <TimeBar tail={tail} />
       <ProblemNote problem={snapshot?.problem} />
       <div class="records-panes panel">
@@ -60,46 +78,21 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
             />
           ) : (
             <div class="records-none">
-              <NoRows tail={tail} />
+              <NoRows tail={tail} older={older} />
             </div>
           )}
-          <Progress tail={tail} />
+          <Progress tail={tail} older={older} />
         </div>
-        {open && <RecordPanel key={positionText(open)} topic={topic} position={open} onClose={closeRecord} />}
+        {open && (
+          <RecordPanel
+            key={positionText(open)}
+            topic={topic}
+            position={open}
+            actions={actions}
+            onClose={closeRecord}
+          />
+        )}
       </div>
     </div>
-  )
-}
-
-function NoRows({ tail: { snapshot, query, isLive } }: { tail: TailControl }) {
-  if (snapshot?.problem !== undefined) return null
-  if (snapshot === undefined || snapshot.phase === 'starting' || snapshot.phase === 'reading')
-    return <Waiting lines={8} />
-  const { topic, partition, filter } = query
-  if (filter !== '' && isLive)
-    return (
-      <Empty title="None of the latest records matches">
-        <p class="muted">New records appear here if they match.</p>
-        <Button onClick={() => setView({ from: 'earliest' })}>Search the whole topic</Button>
-      </Empty>
-    )
-  if (filter !== '')
-    return (
-      <Empty title={snapshot.phase === 'paused' ? 'No record has matched so far' : 'No record matches'} />
-    )
-  if (!isLive) return <Empty title="There are no records in this range" />
-  const target = {
-    baseUrl: currentBroker.value.url,
-    path: `/v1/topics/${topic}/records`,
-    query: { partition },
-  }
-  return (
-    <Empty title={partition === undefined ? 'No records yet' : `Partition ${partition} has no records yet`}>
-      <p class="muted">Produce one, and it appears here at once.</p>
-      <CodeLine code={curlOf({ ...target, method: 'POST', body: 'hello', needsKey: isLoggedIn.value })} />
-      <Button needs={['produce', { topic }]} onClick={() => openProduce()}>
-        Produce a record
-      </Button>
-    </Empty>
   )
 }

@@ -50,20 +50,20 @@ function Bars({
   }
   const spanOf = (times: readonly number[]) =>
     [bucketAt(Math.min(...times)), bucketAt(Math.max(...times)) + 1] as const
-  const [fromMs, toMs] = [timeIn(query.from), timeIn(query.to)]
-  const listed = snapshot?.rows.flatMap((row) => ('gap' in row ? [] : row.timeMs)) ?? []
+  const [fromMs, toMs] = query.clock === 'stored' ? [timeIn(query.from), timeIn(query.to)] : []
+  const listed = snapshot?.rows.flatMap((row) => ('gap' in row ? [] : row.storedMs)) ?? []
   const chosen = fromMs !== undefined && toMs !== undefined ? [fromMs, toMs - 1] : listed
   const [first, end] = spanOf(pointed ? [pointed.atMs, pointed.pressedMs ?? pointed.atMs] : chosen)
   const range = [startMs + first * bucketMs, startMs + end * bucketMs] as const
   const release = (): void => {
     if (pointed?.pressedMs !== undefined)
-      setView({ from: timePosition(range[0]), to: timePosition(range[1]) })
+      setView({ from: timePosition(range[0]), to: timePosition(range[1]), clock: undefined })
     setPointed(undefined)
   }
   const hint =
     missingPartitions.length > 0
       ? `${plural(missingPartitions.length, 'partition')} could not be counted`
-      : 'Drag to read a time range'
+      : 'Records by the time they were stored. Drag to read a range'
   return (
     <div class="time-bar wide-only small faint">
       <svg

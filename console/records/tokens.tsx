@@ -1,12 +1,23 @@
+import { Remark, withSigns } from '../ui/exact/exact-text.tsx'
+import type { Revealing } from '../ui/exact/signs.ts'
 import type { Token } from './values/json.ts'
 
-/** A record is only ever rendered as text nodes. */
-export function Tokens({ tokens }: { tokens: readonly Token[] }) {
+/** A record is only ever rendered as text nodes, with signs for the characters that could mislead. */
+export function Tokens({
+  tokens,
+  keepsLines = false,
+  edges: [isStart, isEnd] = [true, true],
+}: Revealing & { tokens: readonly Token[] }) {
   return (
     <>
-      {tokens.map(({ kind, text, isMarked }) =>
-        isMarked ? <mark>{text}</mark> : kind === 'plain' ? text : <span class={`json-${kind}`}>{text}</span>,
-      )}
+      {tokens.map(({ kind, text, isMarked }, index) => {
+        if (kind === 'remark') return <Remark>{text}</Remark>
+        const isEdge = (neighbour: Token | undefined) =>
+          kind !== 'punctuation' && (neighbour === undefined || neighbour.text === '·')
+        const edges = [isStart && isEdge(tokens[index - 1]), isEnd && isEdge(tokens[index + 1])] as const
+        const shown = withSigns(text, { keepsLines, edges })
+        return isMarked ? <mark>{shown}</mark> : <span class={`json-${kind}`}>{shown}</span>
+      })}
     </>
   )
 }

@@ -1,22 +1,26 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
-import { Button, CopyButton, Segmented } from '../ui/controls.tsx'
+import { Button, CopyButton } from '../ui/controls.tsx'
 import { countText, decimalText } from '../ui/format.ts'
+import { Icon } from '../ui/icon.tsx'
 import { setView } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
-import { isOffset } from './address.ts'
+import { isOffset, timeIn } from './address.ts'
+import { columnNames, ColumnsDialog } from './columns-dialog.tsx'
+import { ExportDialog } from './export-dialog.tsx'
 import { FilterField } from './filter-field.tsx'
-import { FromDialog, startText } from './from-dialog.tsx'
+import { FromDialog } from './from-dialog.tsx'
+import { rangeText } from './range.ts'
 import type { TailControl } from './use-tail.ts'
 
 interface ToolbarProps {
   topic: Schemas['Topic']
   tail: TailControl
-  wantsColumns: boolean
 }
 
-export function Toolbar({ topic, tail, wantsColumns }: ToolbarProps) {
-  const [isChoosing, setChoosing] = useState(false)
+export function Toolbar({ topic, tail }: ToolbarProps) {
+  const [dialog, setDialog] = useState<'from' | 'columns' | 'export'>()
+  const close = () => setDialog(undefined)
   const { query, snapshot } = tail
   const { receivedPerSecond = 0, foundPerSecond = 0 } = snapshot ?? {}
   const hasRate = tail.isLive && query.filter !== '' && receivedPerSecond > 0
@@ -30,8 +34,11 @@ export function Toolbar({ topic, tail, wantsColumns }: ToolbarProps) {
   return (
     <div class="records-tools row">
       <LiveButton tail={tail} />
-      <Button aria-haspopup="dialog" onClick={() => setChoosing(true)}>
-        <span class="muted">From</span> {startText(query)}
+      <Button aria-haspopup="dialog" onClick={() => setDialog('from')}>
+        <span class="muted">From</span> {rangeText(query)}
+        {timeIn(query.from) !== undefined && (
+          <span class="muted">{query.clock === 'producer' ? 'producer’s time' : 'stored'}</span>
+        )}
       </Button>
       {topic.partitions.length > 1 && (
         <label class="button">
@@ -52,19 +59,20 @@ export function Toolbar({ topic, tail, wantsColumns }: ToolbarProps) {
             : ''
         }
       />
-      <div class="row wide-only">
-        <Segmented
-          label="Show values as"
-          options={[
-            ['columns', 'Columns'],
-            ['json', 'JSON'],
-          ]}
-          value={wantsColumns ? 'columns' : 'json'}
-          onChange={(view) => setView({ view })}
-        />
-        <CopyButton label="Copy link" icon="link" look="" text={() => location.href} shortcut="l" />
+      <div class="records-more row">
+        <Button aria-haspopup="dialog" title="Columns" onClick={() => setDialog('columns')}>
+          <Icon name="columns" size={14} />
+          Columns
+        </Button>
+        <Button aria-haspopup="dialog" title="Export" onClick={() => setDialog('export')}>
+          <Icon name="download" size={14} />
+          Export
+        </Button>
+        <CopyButton label="Copy link" icon="link" look="wide-only" text={() => location.href} shortcut="l" />
       </div>
-      {isChoosing && <FromDialog topic={topic} query={query} onClose={() => setChoosing(false)} />}
+      {dialog === 'from' && <FromDialog topic={topic} query={query} onClose={close} />}
+      {dialog === 'columns' && <ColumnsDialog tail={tail} onClose={close} />}
+      {dialog === 'export' && <ExportDialog query={query} columns={columnNames(tail)} onClose={close} />}
     </div>
   )
 }

@@ -6,7 +6,7 @@ import type { Snapshot, TailQuery, TailView } from './tail/messages.ts'
 export const PAGE_ROWS = 500
 
 /** What the user has done to the list. A new query starts afresh. */
-interface ListState extends Pick<TailView, 'first' | 'count' | 'wanted'> {
+interface ListState extends Pick<TailView, 'first' | 'count' | 'wanted' | 'wantsFields'> {
   readonly isStopped: boolean
   readonly isScrolled: boolean
   /** The position of the row that the keys act on. */
@@ -17,6 +17,7 @@ const INITIAL: ListState = {
   first: 0,
   count: 40,
   wanted: PAGE_ROWS,
+  wantsFields: false,
   isStopped: false,
   isScrolled: false,
   cursor: undefined,
@@ -24,6 +25,7 @@ const INITIAL: ListState = {
 
 export interface TailControl extends ListState {
   readonly query: TailQuery
+  readonly columns: TailView['columns']
   /** Changes with the query. */
   readonly key: string
   readonly isLive: boolean
@@ -34,16 +36,16 @@ export interface TailControl extends ListState {
 }
 
 /** Runs a query in the worker, and returns the rows that are in view. */
-export function useTail(query: TailQuery, wantsColumns: boolean): TailControl {
+export function useTail(query: TailQuery, columns: TailView['columns']): TailControl {
   const key = JSON.stringify(query)
   const [keyed, setState] = useState({ ...INITIAL, key })
   const [latest, setLatest] = useState<{ key: string; snapshot: Snapshot }>()
   const stream = useRef<StreamHandle<TailView>>(undefined)
   const state = keyed.key === key ? keyed : INITIAL
-  const { first, count, wanted } = state
+  const { first, count, wanted, wantsFields } = state
   const isLive = query.from === undefined
   const isHeld = state.isStopped || (isLive && (state.isScrolled || state.cursor !== undefined))
-  const view = { first, count, wanted, isHeld, wantsColumns }
+  const view = { first, count, wanted, isHeld, columns, wantsFields }
   useEffect(() => {
     setState((old) => (old.key === key ? old : { ...INITIAL, key }))
     let frame = 0
@@ -54,10 +56,11 @@ export function useTail(query: TailQuery, wantsColumns: boolean): TailControl {
     })
     return stream.current.close
   }, [key])
-  useEffect(() => stream.current?.send(view), Object.values(view))
+  useEffect(() => stream.current?.send(view), [JSON.stringify(view)])
   return {
     ...state,
     query,
+    columns,
     key,
     isLive,
     isHeld,

@@ -22,6 +22,13 @@ export function clockText(time: string | number): string {
   return inputTime(time).slice(-12)
 }
 
+/** Dec 22, and Dec 22 2025 in another year */
+export function dayText(time: string | number): string {
+  const [year, month, day] = inputTime(time).split(/[-T]/)
+  const name = 'JanFebMarAprMayJunJulAugSepOctNovDec'.slice(3 * Number(month) - 3, 3 * Number(month))
+  return `${name} ${day}${inputTime(Date.now()).startsWith(`${year}-`) ? '' : ` ${year}`}`
+}
+
 /** 01:12:01 for a time of today, and otherwise 2026-12-22 01:12:01 */
 export function shortTimeText(time: string | number): string {
   const [date, clock] = inputTime(time).slice(0, -4).split('T')

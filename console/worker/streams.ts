@@ -1,3 +1,4 @@
+import { exportStream } from '../records/tail/export-stream.ts'
 import { recordStream } from '../records/tail/record-stream.ts'
 import { tailStream } from '../records/tail/tail-stream.ts'
 import { feedStream } from './feed.ts'
@@ -8,6 +9,7 @@ export const STREAMS = {
   feed: feedStream,
   tail: tailStream,
   record: recordStream,
+  export: exportStream,
 }
 
 type TypesOf<Create> = Create extends (

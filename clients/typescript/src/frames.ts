@@ -144,7 +144,7 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
   const values: (Uint8Array | undefined)[] = []
   const sizesBytes: number[] = []
   let at = headerEnd
-  const records = header.records.map(({ form, size, ...head }): SynodRecord => {
+  const records = header.records.map(({ form, size, appendedAt: _at, headerList: _list, ...head }): SynodRecord => {
     const keyBytes = keyBytesOf(head)?.length ?? 0
     sizesBytes.push(keyBytes + (size ?? 0))
     const value = size === undefined ? undefined : new Uint8Array(data, at, size)
@@ -162,6 +162,9 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
 interface RecordHead extends SynodRecord {
   readonly form?: 'json' | 'text' | 'bytes'
   readonly size?: number
+  /** Left out of the record, so that it is the same as one that was read over HTTP. */
+  readonly appendedAt?: unknown
+  readonly headerList?: unknown
 }
 
 interface RecordsHeader {

@@ -1,11 +1,16 @@
 import { base64Of, type Call } from '../../../src/snippets/call.ts'
+import { revealed } from '../../ui/exact/signs.ts'
 import type { Received } from '../tail/messages.ts'
+import { headersOf } from '../tail/received.ts'
 import { textOf } from '../values/bytes.ts'
 import { HEAD_BYTES } from '../values/format.ts'
+import { isContainer } from '../values/json.ts'
 
 const HEADER_LINE = /^\s*([!#$%&'*+.^_`|~0-9A-Za-z-]{1,128})\s*:(.*)$/
 /** Browsers, curl and proxies all leave such a header as it is. */
 const SAFE_HEADER = /^[a-z0-9-]+: [!-~]+(?: [!-~]+)*$/
+/** Brokers take the default of `curl -d` for no content type. */
+const CURL_TYPE = 'application/x-www-form-urlencoded'
 
 /** A record in the produce dialog. */
 export interface Draft {
@@ -14,36 +19,53 @@ export interface Draft {
   readonly value: string | Uint8Array
   /** One `name: value` per line. */
   readonly headers: string
+  /** Empty for none. Undefined lets the value decide. */
+  readonly contentType?: string
   /** The parts of a copied record that the form cannot show. */
   readonly keyBase64?: string | undefined
-  readonly contentType?: string | undefined
-  readonly headersBase64?: Readonly<Record<string, string>>
+  readonly keptHeaders?: readonly { readonly index: number; readonly name: string; readonly base64: string }[]
+  readonly form?: Received['form']
 }
 
 export const EMPTY_DRAFT: Draft = { key: '', value: '', headers: '' }
 
-/** A draft that stores the same key, value and headers again. */
+/** A draft that stores the same key, value, headers and content type again. */
 export function draftOf(record: Received): Draft {
-  const { key, keyBase64, form, value, contentType, headers = {} } = record
-  const isLine = (text: string) => text === text.trim() && !/[\r\n\u2028\u2029]/.test(text)
-  const all = Object.entries(headers)
-  const awkward = all
-    .filter(([, text]) => !isLine(text))
-    .map(([name, text]) => [name, base64Of(text)] as const)
+  const { key, keyBase64, form, value, contentType = '' } = record
+  const isPlain = (text: string) => revealed(text).every(({ isSign }) => !isSign)
+  const headers = headersOf(record).map((header, index) => ({ ...header, index }))
+  const isKeyShown = key !== undefined && key !== '' && !/[\r\n]/.test(key)
   return {
-    key: key ?? '',
-    keyBase64: key === '' ? '' : keyBase64,
+    key: isKeyShown ? key : '',
+    keyBase64: isKeyShown || key === undefined ? keyBase64 : base64Of(key),
     value: form === 'bytes' || value.length > HEAD_BYTES ? value : textOf(value),
-    contentType: contentType ?? TYPES[form ?? 'bytes'],
-    headers: all.flatMap(([name, text]) => (isLine(text) ? `${name}: ${text}` : [])).join('\n'),
-    headersBase64: { ...Object.fromEntries(awkward), ...record.headersBase64 },
+    form,
+    contentType,
+    headers: headers.flatMap(({ name, text }) => (isPlain(text) ? `${name}: ${text}` : [])).join('\n'),
+    keptHeaders: headers
+      .filter(({ text }) => !isPlain(text))
+      .map(({ index, name, text, base64 = base64Of(text) }) => ({ index, name, base64 })),
   }
 }
 
-const TYPES = {
-  json: 'application/json',
-  text: 'text/plain; charset=utf-8',
-  bytes: 'application/octet-stream',
+/** A text area turns every line break into a line feed. */
+export const asInTextArea = (text: string): string => text.replaceAll(/\r\n?/g, '\n')
+
+/**
+ * Applies an edit in a text area to the real text, so that its carriage returns stay. New lines end like the first one.
+ * The edit ends at `caret`, which tells which of two adjacent line breaks was touched.
+ */
+export function afterEdit(text: string, edited: string, caret: number): string {
+  if (!text.includes('\r')) return edited
+  const units = text.match(/\r\n|[^]/g) ?? []
+  const shown = asInTextArea(text)
+  let [start, end] = [0, 0]
+  while (end < Math.min(shown.length, edited.length - caret) && shown.at(-1 - end) === edited.at(-1 - end))
+    end++
+  const room = Math.min(shown.length, edited.length) - end
+  while (start < room && shown[start] === edited[start]) start++
+  const typed = edited.slice(start, edited.length - end).replaceAll('\n', /\r\n?|\n/.exec(text)![0])
+  return units.slice(0, start).join('') + typed + units.slice(units.length - end).join('')
 }
 
 /** Why the text is not JSON, or undefined if it is. */
@@ -58,7 +80,14 @@ export function jsonMistake(text: string): string | undefined {
 
 export function contentTypeOf({ value, contentType }: Draft): string {
   if (contentType !== undefined) return contentType
-  return typeof value === 'string' && jsonMistake(value) === undefined ? TYPES.json : TYPES.text
+  const isJson = typeof value === 'string' && jsonMistake(value) === undefined
+  return isJson ? 'application/json' : 'text/plain; charset=utf-8'
+}
+
+/** Whether readers will expect JSON. */
+export function isJson(draft: Draft): boolean {
+  const type = contentTypeOf(draft)
+  return type === '' ? draft.form === 'json' : /^\s*(?:application\/|[^;]*\+)json\s*(?:;|$)/i.test(type)
 }
 
 export function headerMistake({ headers }: Draft): string | undefined {
@@ -68,13 +97,26 @@ export function headerMistake({ headers }: Draft): string | undefined {
 
 /** The one request that the button sends and that all snippets show. */
 export function produceCall(topic: string, draft: Draft, idempotencyKey: string): Omit<Call, 'baseUrl'> {
+  const key = draft.key === '' ? { keyBase64: draft.keyBase64 } : { key: draft.key }
+  const contentType = contentTypeOf(draft)
+  const common = { method: 'POST', params: { topic } }
+  const value = batchValue(draft)
+  if (value !== undefined) {
+    const headersBase64 = Object.fromEntries(headerPairs(draft).map(({ name, base64 }) => [name, base64]))
+    const rest = JSON.stringify({ ...key, contentType: contentType || undefined, headersBase64 })
+    return {
+      ...common,
+      path: '/v1/topics/{topic}/batches',
+      headers: { 'Content-Type': 'application/json', 'Idempotency-Key': idempotencyKey },
+      body: `{"records":[{${value},${rest.slice(1)}]}`,
+    }
+  }
   return {
-    method: 'POST',
+    ...common,
     path: '/v1/topics/{topic}/records',
-    params: { topic },
-    query: draft.key === '' ? { keyBase64: draft.keyBase64 } : { key: draft.key },
+    query: key,
     headers: {
-      'Content-Type': contentTypeOf(draft),
+      'Content-Type': contentType || undefined,
       'Idempotency-Key': idempotencyKey,
       ...recordHeaders(draft),
     },
@@ -82,16 +124,38 @@ export function produceCall(topic: string, draft: Draft, idempotencyKey: string)
   }
 }
 
+/**
+ * The value as a member of a batch, if only a batch keeps the form and the content type. For a single record the broker
+ * guesses the form, so the JSON value 42 would become text.
+ */
+function batchValue(draft: Draft): string | undefined {
+  const { form, value } = draft
+  const type = contentTypeOf(draft)
+  const text = typeof value === 'string' ? value : textOf(value)
+  const isText = form !== 'bytes' || base64Of(text) === base64Of(value)
+  const guess = (type === '' ? isContainer(text) : isJson(draft)) ? 'json' : isText ? 'text' : 'bytes'
+  const fitsHeader = /^(?:[!-~]+(?: +[!-~]+)*)?$/.test(type) && type.toLowerCase() !== CURL_TYPE
+  const isDeclared = type !== '' && guess === 'json'
+  if (fitsHeader && (form === undefined || form === guess || isDeclared)) return undefined
+  if (form === 'bytes') return `"base64":"${base64Of(value)}"`
+  return form === 'json' && jsonMistake(text) === undefined
+    ? `"value":${text}`
+    : `"text":${JSON.stringify(text)}`
+}
+
+function headerPairs({ headers, keptHeaders = [] }: Draft) {
+  const pairs: { name: string; base64: string; text?: string }[] = headers.split('\n').flatMap((line) => {
+    const [, name, text = ''] = HEADER_LINE.exec(line) ?? []
+    return name === undefined ? [] : { name, text: text.trim(), base64: base64Of(text.trim()) }
+  })
+  for (const kept of keptHeaders) pairs.splice(kept.index, 0, kept)
+  return pairs
+}
+
 /** A browser reorders headers, lowers their names, and sends only Latin-1. The list in base64 arrives unchanged. */
 function recordHeaders(draft: Draft): Record<string, string> {
-  const pairs = draft.headers.split('\n').flatMap((line) => {
-    const [, name, text = ''] = HEADER_LINE.exec(line) ?? []
-    return name === undefined ? [] : [[name, text.trim()] as const]
-  })
-  const binary = Object.entries(draft.headersBase64 ?? {})
-  const isSafe = pairs.length <= 1 && pairs.every((pair) => SAFE_HEADER.test(pair.join(': ')))
-  if (isSafe && binary.length === 0)
-    return Object.fromEntries(pairs.map(([name, text]) => [`Record-Header-${name}`, text]))
-  const all = [...pairs.map(([name, text]) => [name, base64Of(text)]), ...binary]
-  return { 'Record-Headers-Base64': all.map((pair) => pair.join('=')).join(', ') }
+  const pairs = headerPairs(draft)
+  if (pairs.length <= 1 && pairs.every(({ name, text = '' }) => SAFE_HEADER.test(`${name}: ${text}`)))
+    return Object.fromEntries(pairs.map(({ name, text = '' }) => [`Record-Header-${name}`, text]))
+  return { 'Record-Headers-Base64': pairs.map(({ name, base64 }) => `${name}=${base64}`).join(', ') }
 }

@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { SynodProblem } from '../../../clients/typescript/src/problem.ts'
-import { urlOf, type Call } from '../../../src/snippets/call.ts'
+import { given, headerOf, urlOf, type Call } from '../../../src/snippets/call.ts'
 import { curlOf } from '../../../src/snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../../src/snippets/languages.ts'
 import { produceSnippet } from '../../../src/snippets/produce.ts'
@@ -66,6 +66,12 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
         onKeyDown={(event) => event.key === 'Enter' && (event.metaKey || event.ctrlKey) && submit(event)}
       >
         <h2>Produce to {topic.name}</h2>
+        {initial.form && (
+          <p class="small muted">
+            The copy gets the current time, and its key chooses the partition. All else stays as it is, unless
+            you edit it.
+          </p>
+        )}
         <DraftFields draft={draft} edit={edit} />
         <div class="row">
           {/* The second click of a double click would store a second record. */}
@@ -95,12 +101,15 @@ export function ProduceDialog({ topic, initial, onClose }: ProduceDialogProps) {
 }
 
 async function store(call: Call): Promise<Receipt> {
-  const init = { method: call.method, headers: call.headers, body: call.body } as RequestInit
+  // For a string, fetch would add a content type.
+  const body = typeof call.body === 'string' ? new TextEncoder().encode(call.body) : call.body
+  const init = { method: call.method, headers: given(call.headers), body } as RequestInit
   const startMs = performance.now()
   const response = await send(new Request(urlOf({ ...call, baseUrl: HOME.url }), init))
   const tookMs = performance.now() - startMs
+  const answer = (await response.json()) as Schemas['Receipt' | 'BatchReceipt']
   return {
-    ...((await response.json()) as Schemas['Receipt']),
+    ...('results' in answer ? answer.results[0]! : answer),
     slot: response.headers.get('Record-Slot'),
     tookMs,
   }
@@ -109,7 +118,10 @@ async function store(call: Call): Promise<Receipt> {
 function Snippets({ call }: { call: Call }) {
   const isLarge = (call.body?.length ?? 0) > HEAD_BYTES
   const code = useMemo(() => {
-    const languages = isLarge ? [] : (Object.keys(LANGUAGES) as Language[])
+    // The clients' snippets send one record, and always with a content type.
+    const isUsual = call.path.endsWith('/records') && headerOf(call, 'content-type') !== undefined
+    if (isLarge || !isUsual) return isLarge ? '' : curlOf(call)
+    const languages = Object.keys(LANGUAGES) as Language[]
     return Object.fromEntries(languages.map((name) => [LANGUAGES[name], produceSnippet(name, call)]))
   }, [call])
   if (!isLarge) return <CodeLine code={code} />

@@ -1,5 +1,6 @@
 import type { Problem, Schemas } from '../../api/types.ts'
 import type { Column } from '../values/columns.ts'
+import type { Miss } from '../values/misses.ts'
 import type { Token } from '../values/json.ts'
 
 /** A record from a binary frame. A tombstone has an empty value and no `form`. */
@@ -14,6 +15,8 @@ export interface TailQuery {
   /** A start position before which the tail ends. */
   readonly to: string | undefined
   readonly filter: string
+  /** The time that orders the partitions' records, and that a range means. */
+  readonly clock: 'stored' | 'producer'
 }
 
 /** Which rows the page shows, and how. */
@@ -21,7 +24,9 @@ export interface TailView {
   /** If the oldest record is listed first, this index also counts the rows that have left the ring. */
   readonly first: number
   readonly count: number
-  readonly wantsColumns: boolean
+  /** The paths of the fields that are columns. With none, a row shows the value in one line. */
+  readonly columns: readonly string[] | 'automatic'
+  readonly wantsFields: boolean
   /** Keeps the rows of a live tail in place, or pauses a search. */
   readonly isHeld: boolean
   /** A tail that lists the oldest record first pauses once it has found this many. */
@@ -31,7 +36,9 @@ export interface TailView {
 export interface RecordRow {
   readonly partition: number
   readonly offset: number
-  readonly timeMs: number
+  readonly storedMs: number
+  /** The same as `storedMs`, unless the producer has set a time. */
+  readonly producerMs: number
   readonly key: readonly Token[]
   /** One cell for each column, or a single cell for a value that does not fit them. */
   readonly cells: readonly (readonly Token[])[]
@@ -46,6 +53,11 @@ export interface GapRow {
 
 export type Row = RecordRow | GapRow
 
+export interface KnownField {
+  readonly path: string
+  readonly example: string
+}
+
 export interface Snapshot {
   /** `reading` lasts until the records that existed at the start are read. */
   readonly phase: 'starting' | 'reading' | 'paused' | 'following' | 'ended'
@@ -59,7 +71,21 @@ export interface Snapshot {
   readonly dropped: number
   /** Each record counts once, also across brokers. */
   readonly received: number
+  readonly matched: number
+  /** The matches that have become rows. The others wait for their turn. */
   readonly found: number
+  /** Records that are not in a range of the producers' times. */
+  readonly outside: number
+  /** Values that are not text. */
+  readonly binary: number
+  /** Why no record has matched. */
+  readonly misses: readonly Miss[]
+  /** The fields of a sample of the records, if the view wants them. */
+  readonly fields: readonly KnownField[]
+  /** Some producer's time is more than a second away from the time at which its record was stored. */
+  readonly hasTwoTimes: boolean
+  /** The sum of the offsets at which reading began. */
+  readonly startSum: number
   readonly skipped: number
   /** The number of records between the start and the end, as of the start. */
   readonly total: number

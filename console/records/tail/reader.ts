@@ -16,6 +16,8 @@ export class Reader {
   problem: Problem | undefined
   /** The number of records between the start and the end. Undefined until both are known. */
   total: number | undefined
+  /** The sum of the offsets at which reading began. */
+  startSum = 0
   readonly #query: TailQuery
   readonly #subscriptions: Subscriptions
   readonly #onItem: (item: Received | GapRow) => void
@@ -111,6 +113,8 @@ export class Reader {
     const count = this.total === undefined ? 0 : this.#distanceTo(positions)
     for (const { partition, nextOffset } of positions)
       this.#next.set(partition, Math.max(nextOffset, this.#next.get(partition) ?? 0))
+    if (this.total === undefined)
+      this.startSum = positions.reduce((sum, { nextOffset }) => sum + nextOffset, 0)
     this.total ??= this.#distanceTo(
       [...(this.#ends ?? [])].map(([partition, nextOffset]) => ({ partition, nextOffset })),
     )

@@ -1,27 +1,40 @@
 import type { Problem } from '../../api/types.ts'
 import type { Stream, StreamLink } from '../../worker/protocol.ts'
-import { rasterType } from '../values/bytes.ts'
-import { formatValue, HEAD_BYTES, type Block, type Notation } from '../values/format.ts'
+import { rasterType, textOf } from '../values/bytes.ts'
+import { formatValue, HEAD_BYTES, type Block } from '../values/format.ts'
+import { isContainer } from '../values/json.ts'
+import { Tree, type Line } from '../values/tree.ts'
 import type { Received } from './messages.ts'
 import { Subscriptions, type Subscription } from './subscriptions.ts'
 
 const RETRY_MS = 1_000
+/** The lines of JSON that are shown at first, and that each request for more adds. */
+const PAGE_LINES = 500
 
 export interface RecordPosition {
   readonly partition: number
   readonly offset: number
 }
 
+export type Notation = 'json' | 'text' | 'hex' | 'image'
+
 export interface Presentation {
-  readonly notation: Notation | 'image'
-  /** Otherwise only the head of a large value is formatted. */
-  readonly isWhole: boolean
+  /** A notation that does not suit the value is ignored. */
+  readonly notation: string | undefined
+  /** How often the user has asked for more of a large value. */
+  readonly more: number
+  /** The lines of JSON that the user has folded or unfolded. */
+  readonly toggled: readonly number[]
 }
 
-export interface ShownRecord extends Presentation {
+export interface ShownRecord {
   readonly record: Received
+  readonly notation: Notation
   /** The ways to show this value, the best one first. */
-  readonly notations: readonly Presentation['notation'][]
+  readonly notations: readonly Notation[]
+  readonly isWhole: boolean
+  /** JSON has lines, and text and hex have blocks. */
+  readonly lines: readonly Line[]
   readonly blocks: readonly Block[]
 }
 
@@ -30,9 +43,12 @@ export interface ShownRecord extends Presentation {
  * case of header names in an HTTP response.
  */
 export function recordStream(
-  { topic, partition, offset }: RecordPosition & { readonly topic: string },
+  request: RecordPosition & { readonly topic: string; readonly presentation: Presentation },
   link: StreamLink<ShownRecord | { readonly problem: Problem }>,
 ): Stream<Presentation> {
+  const { topic, partition, offset } = request
+  let { presentation } = request
+  let tree: Tree | undefined
   const subscriptions = new Subscriptions(link)
   let subscription: Subscription | undefined
   let record: Received | undefined
@@ -41,19 +57,24 @@ export function recordStream(
     clearTimeout(retry)
     subscription?.close()
   }
+  const post = (): void => {
+    if (record === undefined) return
+    const { value } = record
+    link.post(shown(record, presentation, () => (tree ??= new Tree(textOf(value)))))
+  }
   const start = (): void => {
     subscriptions.forget()
     close()
     if (record !== undefined) return
-    const request = { topic, partitions: [partition], from: String(offset), credit: { records: 1, bytes: 1 } }
-    subscription = subscriptions.open(request, (frame) => {
+    const one = { topic, partitions: [partition], from: String(offset), credit: { records: 1, bytes: 1 } }
+    subscription = subscriptions.open(one, (frame) => {
       if (frame.type === 'error') {
         link.post({ problem: frame.problem })
         if (frame.problem.retryable) retry = setTimeout(start, RETRY_MS)
       } else if (frame.type === 'records') {
         close()
         record = frame.records[0]!
-        link.post(shown(record))
+        post()
       }
     })
   }
@@ -61,21 +82,40 @@ export function recordStream(
     start,
     close,
     onFrame: (frame, values, part) => subscriptions.receive(frame, values, part),
-    onCommand: (presentation) => record && link.post(shown(record, presentation)),
+    onCommand(wanted) {
+      presentation = wanted
+      post()
+    },
   }
 }
 
-function shown(record: Received, wanted?: Presentation): ShownRecord {
+function shown(
+  record: Received,
+  { more, toggled, ...wanted }: Presentation,
+  treeOf: () => Tree,
+): ShownRecord {
   const notations = notationsOf(record)
-  const notation = wanted?.notation ?? notations[0]!
-  const isWhole = wanted?.isWhole === true || record.value.length <= HEAD_BYTES || notation === 'image'
-  const blocks =
-    notation === 'image' ? [] : formatValue(record.value, notation, isWhole ? Infinity : HEAD_BYTES)
-  return { record, notations, notation, isWhole, blocks }
+  const notation = notations.find((each) => each === wanted.notation) ?? notations[0]!
+  const common = { record, notations, notation, isWhole: true, lines: [], blocks: [] }
+  if (notation === 'image') return common
+  if (notation !== 'json') {
+    const isWhole = more > 0 || record.value.length <= HEAD_BYTES
+    return {
+      ...common,
+      isWhole,
+      blocks: formatValue(record.value, notation, isWhole ? Infinity : HEAD_BYTES),
+    }
+  }
+  const lines: Line[] = []
+  for (const line of treeOf().visible(toggled, more > 0)) {
+    if (lines.length === PAGE_LINES * (more + 1)) return { ...common, lines, isWhole: false }
+    lines.push(line)
+  }
+  return { ...common, lines, isWhole: more > 0 || !treeOf().hasLongString }
 }
 
-function notationsOf({ form, value }: Received): Presentation['notation'][] {
-  if (form === 'json') return ['json', 'text', 'hex']
+function notationsOf({ form, value }: Received): Notation[] {
+  if (form === 'json' || (form === 'text' && isContainer(textOf(value)))) return ['json', 'text', 'hex']
   if (form === 'text') return ['text', 'hex']
   return rasterType(value) === undefined ? ['hex'] : ['image', 'hex']
 }

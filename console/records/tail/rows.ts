@@ -1,92 +1,163 @@
 import { bytesText } from '../../ui/format.ts'
 import { textOf } from '../values/bytes.ts'
-import { fits, type Column } from '../values/columns.ts'
+import { byPath, type Members } from '../values/columns.ts'
 import type { Term } from '../values/filter.ts'
-import { flatMembers, inline, unquoted, type JsonToken, type Token } from '../values/json.ts'
-import { marked, type Searchable } from '../values/match.ts'
+import {
+  fieldsOf,
+  inline,
+  isContainer,
+  unquoted,
+  type Field,
+  type JsonToken,
+  type Token,
+} from '../values/json.ts'
+import { marked } from '../values/match.ts'
 import type { Received, RecordRow } from './messages.ts'
+import { keyOf, timesOf } from './received.ts'
 
-/** With these limits, a ring of 5,000 entries stays below 16 MB, however large the records are. */
-const VALUE_BYTES_MAX = 1_024
+/** With these limits, a ring of 5,000 entries stays below 32 MB, however large the records are. */
+const VALUE_BYTES_MAX = 2_048
 const LABEL_CHARACTERS_MAX = 100
+const CELL_VALUES_MAX = 5
 /** More than a wide screen shows in one line. */
 const LINE_CHARACTERS_MAX = 200
 const CONTEXT_CHARACTERS = 24
+/** A string that looks like this keeps its quotes in a cell. */
+const AMBIGUOUS = /^(?:|-?\d[\d.e+-]*|true|false|null|\{\}|\[\])$/i
 
 /** As much of a record as a row can show. */
-export interface Entry {
-  readonly partition: number
-  readonly offset: number
-  readonly timeMs: number
-  readonly key: string
+export interface Entry extends Pick<RecordRow, 'partition' | 'offset' | 'storedMs' | 'producerMs'> {
+  readonly key: string | undefined
   readonly form: Received['form']
   readonly size: number
   /** The beginning of the value, or the content type of bytes. */
   readonly head: string
+  /** What the row needs from beyond the head: the line with the match, and the fields of the chosen columns. */
+  readonly beyond: { readonly line: Token[] | undefined; readonly members: Members } | undefined
 }
 
-export function entryOf(record: Received): Entry {
+export function entryOf(record: Received, terms: readonly Term[], chosen: readonly string[]): Entry {
   const { partition, offset, form, value } = record
+  const key = keyOf(record)
+  const isLong = form !== 'bytes' && value.length > VALUE_BYTES_MAX
   return {
     partition,
     offset,
-    timeMs: Date.parse(record.timestamp),
-    key: shortened(record.key ?? record.keyBase64 ?? ''),
+    ...timesOf(record),
+    key: key && shortened(key),
     form,
     size: value.length,
     head: form === 'bytes' ? shortened(record.contentType ?? 'binary') : textOf(value, VALUE_BYTES_MAX),
+    beyond: isLong ? beyondHead(record, terms, chosen) : undefined,
   }
+}
+
+function beyondHead({ form, value }: Received, terms: readonly Term[], chosen: readonly string[]) {
+  const text = terms.length + chosen.length > 0 ? textOf(value) : ''
+  const all = byPath(chosen.length > 0 ? fieldsOf(text) : [])
+  const members = chosen.flatMap((name) =>
+    (all.get(name) ?? [])
+      .slice(0, CELL_VALUES_MAX + 1)
+      .map((field) => ({
+        ...field,
+        text:
+          field.text.length > LINE_CHARACTERS_MAX
+            ? JSON.stringify(shortened(unquoted(field.text)))
+            : field.text,
+      })),
+  )
+  // A slice would keep the whole value in memory.
+  return structuredClone({
+    line: terms.length > 0 ? excerpt(tokensOf(form, text), terms) : undefined,
+    members: byPath(members),
+  })
 }
 
 /** A slice would keep the whole string in memory. */
 function shortened(text: string): string {
-  return text.length <= LABEL_CHARACTERS_MAX ? text : Array.from(text).slice(0, LABEL_CHARACTERS_MAX).join('')
+  if (text.length <= LABEL_CHARACTERS_MAX) return text
+  return `${Array.from(text.slice(0, 2 * LABEL_CHARACTERS_MAX))
+    .slice(0, LABEL_CHARACTERS_MAX)
+    .join('')}…`
 }
 
-export function searchable({ key, headers, form, value }: Received): Searchable {
-  return { key, headers, text: form === 'bytes' ? '' : textOf(value), isJson: form === 'json' }
+/** Automatic columns stand for the whole value, so they need an object without any text around it. */
+export function membersOf({ form, head, beyond }: Entry, isChosen: boolean): Members | undefined {
+  if (beyond !== undefined) return isChosen ? beyond.members : undefined
+  const isWanted = isChosen ? form !== 'bytes' : /^\s*\{/.test(head) && (form === 'json' || isContainer(head))
+  return isWanted ? byPath(fieldsOf(head)) : undefined
 }
 
-export function membersOf({ form, size, head }: Entry): Map<string, JsonToken> | undefined {
-  return form === 'json' && size <= VALUE_BYTES_MAX ? flatMembers(head) : undefined
+/** Without `cells`, the row shows the value in one line. */
+export function rowOf(
+  entry: Entry,
+  cells: readonly (readonly Field[])[] | undefined,
+  terms: readonly Term[],
+): RecordRow {
+  const { partition, offset, storedMs, producerMs, key } = entry
+  return {
+    partition,
+    offset,
+    storedMs,
+    producerMs,
+    key:
+      key === undefined
+        ? []
+        : key === ''
+          ? remark('empty')
+          : marked(terms, { kind: 'plain', text: key }, true),
+    cells: cells?.map((cell) => cellOf(cell, terms)) ?? [lineOf(entry, terms)],
+    hasColumns: cells !== undefined,
+  }
 }
 
-export function rowOf(entry: Entry, columns: readonly Column[], terms: readonly Term[]): RecordRow {
-  const { partition, offset, timeMs } = entry
-  const names = columns.map(({ name }) => name)
-  const members = names.length > 0 ? membersOf(entry) : undefined
-  const hasColumns = fits(members, names)
-  const cellOf = (token: JsonToken) => marked(terms, { ...token, kind: 'plain', text: unquoted(token.text) })
-  const cells = hasColumns ? names.map((name) => cellOf(members.get(name)!)) : [lineOf(entry, terms)]
-  const key = entry.key === '' ? [] : marked(terms, { kind: 'plain', text: entry.key }, true)
-  return { partition, offset, timeMs, key, cells, hasColumns }
+const remark = (text: string): Token[] => [{ kind: 'remark', text }]
+
+function cellOf(fields: readonly Field[], terms: readonly Term[]): Token[] {
+  if (fields.length === 0) return remark('–')
+  const tokens = fields.slice(0, CELL_VALUES_MAX).flatMap((field, index): Token[] => {
+    const bare = unquoted(field.text)
+    const isBare = field.kind === 'string' && !AMBIGUOUS.test(bare) && !bare.startsWith('"')
+    const kind = isBare || field.kind === 'number' ? 'plain' : field.kind
+    const shown = marked(terms, { ...field, kind, text: shortened(isBare ? bare : field.text) })
+    return index === 0 ? shown : [{ kind: 'remark', text: '·' }, ...shown]
+  })
+  return fields.length > CELL_VALUES_MAX ? [...tokens, ...remark('and more')] : tokens
 }
 
-function lineOf({ form, size, head }: Entry, terms: readonly Term[]): Token[] {
-  if (form === undefined) return [{ kind: 'punctuation', text: 'tombstone' }]
-  if (form === 'bytes') return [{ kind: 'punctuation', text: `${bytesText(size)} ${head}` }]
-  if (size === 0) return [{ kind: 'punctuation', text: 'empty' }]
-  const tokens = form === 'text' ? [{ kind: 'plain', text: head } as const] : [...inline(head)]
-  return excerpt(tokens.flatMap((token) => marked(terms, token)))
+function lineOf({ form, size, head, beyond }: Entry, terms: readonly Term[]): Token[] {
+  if (form === undefined) return remark('tombstone')
+  if (form === 'bytes') return [...remark(bytesText(size)), { kind: 'punctuation', text: head }]
+  if (size === 0) return remark('empty')
+  return beyond?.line ?? excerpt(tokensOf(form, head), terms)
+}
+
+function tokensOf(form: Received['form'], text: string): Iterable<JsonToken> {
+  return form === 'json' || isContainer(text) ? inline(text) : [{ kind: 'plain', text }]
 }
 
 /** As much as fits a line. It begins shortly before the first match, if that would be out of sight. */
-function excerpt(tokens: readonly Token[]): Token[] {
-  const before = tokens.slice(
-    0,
-    Math.max(
-      0,
-      tokens.findIndex(({ isMarked }) => isMarked),
-    ),
-  )
-  const matchAt = before.reduce((sum, { text }) => sum + text.length, 0)
-  const start = matchAt > 2 * CONTEXT_CHARACTERS ? matchAt - CONTEXT_CHARACTERS : 0
-  const line: Token[] = start > 0 ? [{ kind: 'punctuation', text: '…' }] : []
+function excerpt(source: Iterable<JsonToken>, terms: readonly Term[]): Token[] {
+  const tokens: Token[] = []
+  let matchAt = terms.length === 0 ? 0 : undefined
+  let length = 0
+  for (const token of source) {
+    for (const piece of marked(terms, token)) {
+      if (piece.isMarked) matchAt ??= length
+      tokens.push(piece)
+      length += piece.text.length
+    }
+    if (length > (matchAt ?? Infinity) + LINE_CHARACTERS_MAX) break
+  }
+  const start = matchAt !== undefined && matchAt > 2 * CONTEXT_CHARACTERS ? matchAt - CONTEXT_CHARACTERS : 0
+  const line: Token[] = start > 0 ? remark('…') : []
   let at = -start
   for (const token of tokens) {
     const text = token.text.slice(Math.max(0, -at), Math.max(0, LINE_CHARACTERS_MAX - at))
-    if (text !== '') line.push({ ...token, text })
+    // Half of a character would get a sign.
+    const whole = text === token.text ? text : text.replaceAll(/^\p{Cs}|\p{Cs}$/gu, '')
+    if (whole !== '') line.push({ ...token, text: whole })
     at += token.text.length
   }
-  return line
+  return at > LINE_CHARACTERS_MAX ? [...line, ...remark('…')] : line
 }

@@ -13,7 +13,7 @@ export function tailStream(
   link: StreamLink<Snapshot>,
 ): Stream<TailView> {
   const subscriptions = new Subscriptions(link)
-  const tail = new Tail(request.query, request.view, subscriptions)
+  let tail = new Tail(request.query, request.view, subscriptions)
   let posted = ''
   let hasCaughtUp = false
   let found = 0
@@ -42,6 +42,11 @@ export function tailStream(
       tick()
     },
     onCommand(view) {
+      if (!tail.canShow(view)) {
+        tail.reader.close()
+        tail = new Tail(request.query, view, subscriptions)
+        tail.reader.open()
+      }
       tail.show(view)
       tick()
     },

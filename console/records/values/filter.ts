@@ -1,16 +1,28 @@
+import { folded, hasInvisible } from './fold.ts'
 import { unquoted } from './json.ts'
 
 export type Comparison = ':' | '>' | '>=' | '<' | '<='
 
+/** Folded text, split at each `*`. */
+export type Pattern = readonly string[]
+
 /** One condition. A record passes a filter if it meets all of them. */
 export interface Term {
-  /** `text` is searched in the key and the value. */
-  readonly subject: 'text' | 'key' | 'header' | 'field'
-  /** The name of the header in lower case, or the path of the field. */
+  /** As the user wrote it. */
+  readonly source: string
+  /** `text` is searched in the whole record. A header is the field `header.NAME`. */
+  readonly subject: 'text' | 'key' | 'field'
+  /** The folded path of the field. */
   readonly name: string
   readonly comparison: Comparison
-  /** In lower case. */
+  /** The operand, as the user wrote it. */
   readonly operand: string
+  /** The readings of the operand: "C:\temp" may hold a tab, or a backslash. */
+  readonly patterns: readonly Pattern[]
+  /** A record that contains one of these also meets the term, because a URL or a time looks like `field:value`. */
+  readonly texts: readonly Pattern[]
+  /** The term has invisible characters, so they count. */
+  readonly keepsInvisible: boolean
   readonly isNegated: boolean
 }
 
@@ -18,9 +30,11 @@ export interface Term {
 export type ParsedFilter = { readonly terms: readonly Term[] } | { readonly mistake: string }
 
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`
-const WORD = new RegExp(String.raw`(?:${QUOTED}|[^\s"])+|"`, 'g')
-const CONDITION = new RegExp(String.raw`^(${QUOTED}|[^:=<>!"]*)(!=|>=|<=|==|[:=<>])(.*)$`, 's')
+/** A line that was copied from JSON is one word, despite the space after its colon. */
+const WORD = new RegExp(String.raw`(?:${QUOTED}(?::\s+(?=\S))?|[^\s"])+|"`, 'g')
+const CONDITION = new RegExp(String.raw`^(${QUOTED}|[^:=<>!"]*)(!=|>=|<=|==|[:=<>])\s*(.*)$`, 's')
 const ONE_OPERAND = new RegExp(String.raw`^(?:${QUOTED}|[^"]*)$`, 's')
+const OR_TEXT = 'To search for this text, put it in quotes.'
 
 /** Parses `delay>60 origin:ORD -destination:PHX key:LIT header.source:usgs "some text"`. It never runs code. */
 export function parseFilter(text: string): ParsedFilter {
@@ -28,36 +42,79 @@ export function parseFilter(text: string): ParsedFilter {
   const words: string[] = text.match(WORD) ?? []
   if (words.includes('"')) return { mistake: 'A quote is not closed. Add the second ".' }
   for (const word of words) {
-    const term = parseTerm(word)
+    const term = parseTerm(word, words.length === 1)
     if (typeof term === 'string') return { mistake: term }
     terms.push(term)
   }
   return { terms }
 }
 
-/** Returns a sentence if the word is not a term. */
-function parseTerm(word: string): Term | string {
-  if (word === 'AND' || word === '&&') return `Leave out ${word}: a record must match all terms anyway.`
-  if (word === 'OR' || word === '||') return `There is no ${word}. Search for one alternative at a time.`
-  if (word === 'NOT' || word === '-') return 'To exclude records, put - directly before a term: -origin:ORD.'
-  const isNegated = word.startsWith('-')
-  const rest = isNegated ? word.slice(1) : word
-  const [, field, sign, operand = rest] = CONDITION.exec(rest) ?? []
-  if (!ONE_OPERAND.test(operand)) return `In ${word}, put the quotes around the whole value: city:"New York".`
-  const common = { operand: unquoted(operand).toLowerCase(), isNegated }
-  if (field === undefined || sign === undefined)
-    return { subject: 'text', name: '', comparison: ':', ...common }
-  if (field === '') return `Write the field directly before ${sign}, without a space: delay>60.`
-  if (operand === '') return `Write a value directly after ${field}${sign}, without a space.`
-  if (sign === '!=') return `Write -${field}:${operand} to exclude these records.`
-  if (/^[<>]/.test(operand)) return `Write ${field}${operand} to compare.`
-  const comparison = sign === '=' || sign === '==' ? ':' : (sign as Comparison)
-  return { ...subjectOf(field), comparison, ...common }
+/** No terms if the filter has a mistake. */
+export function termsOf(filter: string): readonly Term[] {
+  const parsed = parseFilter(filter)
+  return 'terms' in parsed ? parsed.terms : []
 }
 
-/** A field that is itself called `key` or `header` is written in quotes. */
+/** Returns a sentence if the word is not a term. */
+function parseTerm(source: string, isAlone: boolean): Term | string {
+  if (source === 'AND' || source === '&&') return `Leave out ${source}: a record must match all terms anyway.`
+  if (source === 'OR' || source === '||')
+    return `There is no ${source}. Search for one alternative at a time.`
+  if (source === 'NOT' || source === '-')
+    return 'To exclude records, put - directly before a term: -origin:ORD.'
+  // -12.50 is an amount, and --force is an option.
+  const isNegated = /^-(?!-|[\d.,]+$)/.test(source)
+  const rest = (isNegated ? source.slice(1) : source).replace(/^(".*),$/s, '$1')
+  const [, field, sign, operand = rest] = CONDITION.exec(rest) ?? []
+  if (!ONE_OPERAND.test(operand))
+    return `In ${source}, put the quotes around the whole value: city:"New York". Write a quote inside it as \\".`
+  if (/^(?:[“„‘]|'.*'$)/s.test(operand)) return `In ${source}, use straight double quotes: city:"New York".`
+  const common = { source, isNegated, keepsInvisible: hasInvisible(unquoted(operand)) }
+  const read = (text: string) => patternsOf(text, common.keepsInvisible)
+  // Neither <order> nor the end of base64 is a comparison.
+  const isText = (isAlone && field === '') || (/^==?$/.test(sign ?? '') && operand === '' && field !== '')
+  if (field === undefined || sign === undefined || isText)
+    return {
+      ...common,
+      subject: 'text',
+      name: '',
+      comparison: ':',
+      operand: rest,
+      patterns: [],
+      texts: read(rest),
+    }
+  if (field === '') return `Write the field directly before ${sign}, without a space: delay>60.`
+  if (operand === '') return `Write a value directly after ${field}${sign}, without a space. ${OR_TEXT}`
+  if (sign === '!=') return `Write -${field}:${operand} to exclude these records.`
+  if (/^[<>]/.test(operand)) return `Write ${field}${operand} to compare. ${OR_TEXT}`
+  const comparison = sign === '=' || sign === '==' ? ':' : (sign as Comparison)
+  // Text with a wildcard would match far beyond the field.
+  const texts = rest.includes('*') ? [] : [[folded(rest, common.keepsInvisible)]]
+  return { ...common, ...subjectOf(field), comparison, operand, patterns: read(operand), texts }
+}
+
+function patternsOf(operand: string, keepsInvisible: boolean): Pattern[] {
+  const isQuoted = /^".*"$/s.test(operand)
+  const parts = (isQuoted ? operand.slice(1, -1) : operand).split('*')
+  const hasEscapes = isQuoted && operand.includes('\\')
+  const readings = hasEscapes ? [parts.map((part) => unquoted(`"${part}"`)), parts] : [parts]
+  return readings.map((reading) => reading.map((part) => folded(part, keepsInvisible)))
+}
+
+/** A field that is itself called `key` is written in quotes. Paths in the style of jq and JSONPath also work. */
 function subjectOf(field: string): Pick<Term, 'subject' | 'name'> {
-  if (field === 'key') return { subject: 'key', name: '' }
-  if (field.startsWith('header.')) return { subject: 'header', name: field.slice(7).toLowerCase() }
-  return { subject: 'field', name: unquoted(field) }
+  if (field.toLowerCase() === 'key') return { subject: 'key', name: '' }
+  const path = field.startsWith('"') ? unquoted(field) : field.replaceAll(/^\$?\.|\[\*?\]/g, '')
+  return { subject: 'field', name: folded(path) }
+}
+
+/** The term that finds this value, in a field or else in the key. */
+export function termFor(path: string | undefined, value: string): string {
+  const isBare = (text: string) => /^\w[\w.@/+-]*$/.test(text)
+  const quoted = (text: string) =>
+    JSON.stringify(text).replaceAll(/[*\p{C}]|(?! )\p{Z}/gu, (found) =>
+      found.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
+    )
+  const name = path === undefined ? 'key' : isBare(path) && path.toLowerCase() !== 'key' ? path : quoted(path)
+  return `${name}:${isBare(value) ? value : quoted(value)}`
 }

@@ -1,5 +1,5 @@
 import { hexLines, textOf } from './bytes.ts'
-import { indented, type Token } from './json.ts'
+import type { Token } from './json.ts'
 
 /** A larger value is shown up to here, until the user asks for all of it. */
 export const HEAD_BYTES = 64 * 1024
@@ -7,13 +7,11 @@ export const HEAD_BYTES = 64 * 1024
 const COLOURED_TOKENS_MAX = 2_000
 const BLOCK_CHARACTERS = 4_096
 
-export type Notation = 'json' | 'text' | 'hex'
-
 /** A part of a value. The browser lays out only the blocks that are in view. */
 export type Block = readonly Token[]
 
 /** Formats the first `bytesMax` bytes of a value. */
-export function formatValue(value: Uint8Array, notation: Notation, bytesMax: number): Block[] {
+export function formatValue(value: Uint8Array, notation: 'text' | 'hex', bytesMax: number): Block[] {
   const blocks: Token[][] = [[]]
   let characters = 0
   let count = 0
@@ -37,9 +35,8 @@ export function formatValue(value: Uint8Array, notation: Notation, bytesMax: num
   return blocks.filter((block) => block.length > 0)
 }
 
-function* tokensOf(value: Uint8Array, notation: Notation, bytesMax: number): Generator<Token> {
-  if (notation === 'json') yield* indented(textOf(value, bytesMax))
-  else if (notation === 'text') yield { kind: 'plain', text: textOf(value, bytesMax) }
+function* tokensOf(value: Uint8Array, notation: 'text' | 'hex', bytesMax: number): Generator<Token> {
+  if (notation === 'text') yield { kind: 'plain', text: textOf(value, bytesMax) }
   else
     for (const [offset, rest] of hexLines(value.subarray(0, bytesMax))) {
       yield { kind: 'punctuation', text: offset }

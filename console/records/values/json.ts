@@ -3,7 +3,8 @@
  * the console must show what was stored.
  */
 
-export type TokenKind = 'name' | 'string' | 'number' | 'literal' | 'punctuation' | 'plain'
+/** A `remark` is the console's own text. */
+export type TokenKind = 'name' | 'string' | 'number' | 'literal' | 'punctuation' | 'plain' | 'remark'
 
 /** A piece of text with one colour. */
 export interface Token {
@@ -13,11 +14,20 @@ export interface Token {
   readonly isMarked?: boolean
 }
 
-/** A token inside a value. The `path` of a string, number or literal is `customer.name`, without array indexes. */
+/** A token inside a value. The `path` of a value, or of its closing bracket, is `customer.name`, without array indexes. */
 export interface JsonToken extends Token {
   readonly path?: string
 }
 
+/** A string, number or literal, or an empty object or array. */
+export interface Field extends Token {
+  readonly path: string
+}
+
+/** How often JSON inside a string is opened. */
+const NESTING_MAX = 2
+/** In deeper JSON, the paths alone would take time that grows with the square of its size. */
+const PATH_CHARACTERS_MAX = 1_000
 const TOKEN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"?|\s+|[{}[\]:,]|[^\s"{}[\]:,]+/g
 const BEFORE_COLON = /\s*:/y
 
@@ -30,12 +40,13 @@ export function* jsonTokens(text: string): Generator<JsonToken> {
     BEFORE_COLON.lastIndex = index + piece.length
     if (kind === 'string' && BEFORE_COLON.test(text)) {
       const parent = parents.at(-1)
-      path = parent ? `${parent}.${unquoted(piece)}` : unquoted(piece)
+      path = (parent ? `${parent}.${unquoted(piece)}` : unquoted(piece)).slice(-PATH_CHARACTERS_MAX)
       yield { kind: 'name', text: piece }
     } else if (kind === 'punctuation' || kind === 'plain') {
       if (piece === '{' || piece === '[') parents.push(path)
-      if (piece === '}' || piece === ']') path = parents.pop() ?? ''
-      yield { kind, text: piece }
+      const closes = piece === '}' || piece === ']'
+      if (closes) path = parents.pop() ?? ''
+      yield closes ? { kind, text: piece, path } : { kind, text: piece }
     } else yield { kind, text: piece, path }
   }
 }
@@ -55,39 +66,48 @@ export function unquoted(source: string): string {
   try {
     return JSON.parse(source) as string
   } catch {
-    return source.slice(1)
+    return source.slice(1).replace(/"$/, '')
   }
 }
 
-/** The members of an object without nested values, by name. Undefined for any other JSON. */
-export function flatMembers(text: string): Map<string, JsonToken> | undefined {
-  if (!/^\s*\{/.test(text)) return undefined
-  const members = new Map<string, JsonToken>()
-  let containers = 0
-  for (const token of jsonTokens(text)) {
-    if ((token.text === '{' || token.text === '[') && ++containers > 1) return undefined
-    if (token.path !== undefined) members.set(token.path, token)
+/** Whether the text is a JSON object or array. */
+export function isContainer(text: string): boolean {
+  if (!/^\s*[[{]/.test(text)) return false
+  try {
+    JSON.parse(text.trimStart())
+    return true
+  } catch {
+    return false
   }
-  return members
 }
 
-/** One member per line, indented by two spaces. */
-export function* indented(text: string): Generator<JsonToken> {
-  let depth = 0
+/** The fields of any text that has JSON in it. A string that holds JSON is a field, and so are its parts. */
+export function fieldsOf(text: string, nesting = 0): Field[] {
+  const fields: Field[] = []
+  if (!/[[{]/.test(text))
+    return text.startsWith('"') ? withInner([{ kind: 'string', text, path: '' }], nesting) : fields
   let previous = ''
-  for (const token of jsonTokens(text)) {
-    if (token.text.trim() === '') continue
-    const opened = previous === '{' || previous === '['
-    const closes = token.text === '}' || token.text === ']'
-    depth += Number(opened) - Number(closes)
-    if (opened !== closes || previous === ',') yield { kind: 'plain', text: `\n${'  '.repeat(depth)}` }
-    if (previous === ':') yield { kind: 'plain', text: ' ' }
-    previous = token.text
-    yield token
+  for (const { kind, text: piece, path } of jsonTokens(text)) {
+    if (kind === 'plain') continue
+    if (path !== undefined && piece !== ']' && piece !== '}') fields.push({ kind, text: piece, path })
+    else if (path !== undefined && (previous === '[' || previous === '{'))
+      fields.push({ kind, text: previous + piece, path })
+    previous = piece
   }
+  return withInner(fields, nesting)
 }
 
-/** A short form for one line of a list: without the outer braces, and without quotes around names. */
+function withInner(fields: Field[], nesting: number): Field[] {
+  const holdsJson = ({ text }: Field) => /^"[[{]/.test(text) && text.includes('\\"')
+  if (nesting >= NESTING_MAX || !fields.some(holdsJson)) return fields
+  return fields.flatMap((outer) => {
+    const inner = holdsJson(outer) ? fieldsOf(unquoted(outer.text), nesting + 1) : []
+    const pathOf = ({ path }: Field) => (outer.path && path ? `${outer.path}.${path}` : outer.path + path)
+    return [outer, ...inner.map((field) => ({ ...field, path: pathOf(field) }))]
+  })
+}
+
+/** A short form for one line of a list: without the outer braces, and without quotes around simple names. */
 export function* inline(text: string): Generator<JsonToken> {
   const hasMembers = /^\s*\{\s*"/.test(text)
   let depth = 0
@@ -95,7 +115,8 @@ export function* inline(text: string): Generator<JsonToken> {
     if (token.text.trim() === '') continue
     if (token.text === '{' && depth++ === 0 && hasMembers) continue
     if (token.text === '}' && --depth === 0 && hasMembers) continue
-    if (token.kind === 'name') yield { kind: 'name', text: unquoted(token.text) }
+    if (token.kind === 'name')
+      yield { kind: 'name', text: token.text.replace(/^"([\p{L}\d_.@$-]+)"$/u, '$1') }
     else if (token.text === ':' || token.text === ',') yield { kind: token.kind, text: `${token.text} ` }
     else yield token
   }

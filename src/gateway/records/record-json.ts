@@ -31,10 +31,14 @@ export function batchLines(topicName: string, partition: number, batch: Committe
 /** Like `batchLines`, with each value's form and size instead of the value. Binary frames send values separately. */
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
-  return batch.records.map((record) => lineOf(prefix, record, sizeMembers(record)))
+  const appendedAt = `,"appendedAt":"${timeText(batch.appendedAtMs)}"`
+  return batch.records.map((record) => {
+    const time = record.timestampMs === batch.appendedAtMs ? '' : appendedAt
+    return lineOf(prefix, record, sizeMembers(record) + time + headerListMember(record))
+  })
 }
 
-/** One line of `batchHeads`. */
+/** A line of `batchHeads` for a record of a group, without `appendedAt` and `headerList`. */
 export function recordHeadJson(topicName: string, partition: number, record: StoredRecord): string {
   return lineOf(linePrefix(topicName, partition), record, sizeMembers(record))
 }
@@ -69,6 +73,13 @@ function valueMember(record: StoredRecord): string {
 
 function sizeMembers({ form, value }: StoredRecord): string {
   return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
+}
+
+/** Only for a record with a repeated name, whose values `headers` joins. */
+function headerListMember({ headers }: StoredRecord): string {
+  if (headers.length < 2 || new Set(headers.map(([name]) => name)).size === headers.length) return ''
+  const list = headers.map(([name, value]) => ({ name, base64: base64Of(value) }))
+  return `,"headerList":${JSON.stringify(list)}`
 }
 
 export function base64Of(field: TextOrBytes): string {

@@ -3,49 +3,66 @@ import { once } from 'node:events'
 import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 
+import { timePosition } from '../../../console/records/address.ts'
+import { exportStream, type ExportProgress } from '../../../console/records/tail/export-stream.ts'
 import type { RecordRow, Snapshot, TailQuery, TailView } from '../../../console/records/tail/messages.ts'
 import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
 import { Tail } from '../../../console/records/tail/tail.ts'
-import type { Frame } from '../../../console/worker/protocol.ts'
+import type { Frame, Stream } from '../../../console/worker/protocol.ts'
 import { ask } from '../../browser/support/sample-data.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 
-const VIEW: TailView = { first: 0, count: 59, wantsColumns: true, isHeld: false, wanted: 500 }
+const VIEW: TailView = {
+  first: 0,
+  count: 59,
+  columns: 'automatic',
+  wantsFields: false,
+  isHeld: false,
+  wanted: 500,
+}
 
-/** Runs a tail as the worker does, but each look at it is one tick of virtual time. */
-async function openTail(t: TestContext, url: string, query: Partial<TailQuery> & { topic: string }) {
+const QUERY = { partition: undefined, from: undefined, to: undefined, filter: '', clock: 'producer' } as const
+
+/** The worker's socket, for one stream. */
+function sessionFor(t: TestContext, url: string, onFrame: Stream<never>['onFrame']) {
   let socket: WebSocket
-  let nowMs = 0
-  const subscriptions = new Subscriptions({
-    send(frame, part) {
-      const header = Buffer.from(
-        JSON.stringify({ ...frame, sid: `${part}`, id: frame.type === 'credit' ? undefined : 'x' }),
-      )
-      const length = Buffer.alloc(4)
-      length.writeUInt32BE(header.length)
-      socket.send(Buffer.concat([length, header]))
-    },
-  })
-  const tail = new Tail(
-    { partition: undefined, from: undefined, to: undefined, filter: '', ...query },
-    VIEW,
-    subscriptions,
-  )
+  const send = (frame: Frame, part?: number): void => {
+    const header = Buffer.from(
+      JSON.stringify({ ...frame, sid: `${part}`, id: frame.type === 'credit' ? undefined : 'x' }),
+    )
+    const length = Buffer.alloc(4)
+    length.writeUInt32BE(header.length)
+    socket.send(Buffer.concat([length, header]))
+  }
   const connect = async () => {
     socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, 'synod.v1.bin')
     socket.on('message', (data: Buffer) => {
       const end = 4 + data.readUInt32BE(0)
       const frame = JSON.parse(data.toString('utf8', 4, end)) as Frame
-      subscriptions.receive(frame, data.subarray(end), Number(frame['sid']))
-      tail.advance(nowMs)
+      onFrame(frame, data.subarray(end), Number(frame['sid']))
     })
     await once(socket, 'open')
-    subscriptions.forget()
-    tail.reader.open()
   }
   const disconnect = () => socket.removeAllListeners('message').terminate()
   t.after(disconnect)
+  return { link: { send }, connect, disconnect }
+}
+
+/** Runs a tail as the worker does, but each look at it is one tick of virtual time. */
+async function openTail(t: TestContext, url: string, query: Partial<TailQuery> & { topic: string }) {
+  let nowMs = 0
+  const { link, disconnect, ...session } = sessionFor(t, url, (frame, values, part) => {
+    subscriptions.receive(frame, values, part)
+    tail.advance(nowMs)
+  })
+  const subscriptions = new Subscriptions(link)
+  const tail = new Tail({ ...QUERY, ...query }, VIEW, subscriptions)
+  const connect = async () => {
+    await session.connect()
+    subscriptions.forget()
+    tail.reader.open()
+  }
   await connect()
   const look = (view?: Partial<TailView>): Snapshot => {
     if (view !== undefined) tail.show({ ...VIEW, ...view })
@@ -131,6 +148,54 @@ test('the tail of a topic', async (t) => {
   await t.test('ends a range before its last position', async (t) => {
     const tail = await openTail(t, url, { topic: 'flood', partition: 1, from: '10', to: '13' })
     assert.deepEqual(numbersOf(await tail.until(({ phase }) => phase === 'ended')), [31, 34, 37])
+  })
+
+  await t.test('a range means the time of storing, or on request the producer’s', async (t) => {
+    const times = { topic: 'flood', from: timePosition(100), to: timePosition(103) }
+    const stored = await openTail(t, url, { ...times, clock: 'stored' })
+    assert.equal((await stored.until(({ phase }) => phase === 'ended')).found, 0)
+    const own = await (await openTail(t, url, times)).until(({ phase }) => phase === 'ended')
+    assert.deepEqual([numbersOf(own), own.outside, own.hasTwoTimes], [[100, 101, 102], 29_997, true])
+    const { storedMs, producerMs } = own.rows[0] as RecordRow
+    const around = { from: timePosition(storedMs), to: timePosition(storedMs + 1), filter: 'n:100' }
+    const again = await openTail(t, url, { ...times, ...around, clock: 'stored' })
+    assert.deepEqual([producerMs, (await again.until(({ phase }) => phase === 'ended')).found], [100, 1])
+  })
+
+  await t.test(
+    'a live search knows what it has left out, and a paused one all that it has found',
+    async (t) => {
+      const live = await openTail(t, url, { topic: 'flood', filter: 'n:7' })
+      const { received, startSum, found } = await live.until(({ phase }) => phase === 'following')
+      assert.deepEqual([received + startSum, found], [30_000, 0])
+      const all = await openTail(t, url, { topic: 'flood', from: 'earliest', filter: 'n>=0' })
+      const paused = await all.until(({ phase }) => phase === 'paused')
+      assert.deepEqual([paused.found, paused.matched], [500, paused.received])
+    },
+  )
+
+  await t.test('an export has all matches and not one page, and says when it is cut', async (t) => {
+    const query = { ...QUERY, topic: 'flood', filter: 'n>=28000' }
+    const save = async (bytesMax: number) => {
+      let last: ExportProgress | undefined
+      const { link, connect } = sessionFor(t, url, (frame, values, part) =>
+        stream.onFrame(frame, values, part),
+      )
+      const stream = exportStream(
+        { query, format: 'ndjson', columns: [], bytesMax },
+        { ...link, post: (progress) => (last = progress) },
+      )
+      t.after(() => stream.close?.())
+      await connect()
+      stream.start()
+      await within(20_000, () => assert.ok(last?.file))
+      const lines = (await last!.file!.text()).trimEnd().split('\n')
+      assert.equal(lines.length, last!.saved)
+      return { isCut: last!.isCut, numbers: lines.map((line) => Number(/"n":(\d+)/.exec(line)?.[1])) }
+    }
+    assert.deepEqual(await save(Infinity), { isCut: false, numbers: range(28_000, 2_000) })
+    const cut = await save(1_000)
+    assert.ok(cut.isCut && cut.numbers.length < 20)
   })
 
   await t.test('reports a problem', async (t) => {

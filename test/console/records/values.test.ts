@@ -3,26 +3,49 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { rasterType, textOf } from '../../../console/records/values/bytes.ts'
-import { chooseColumns } from '../../../console/records/values/columns.ts'
-import { formatValue, type Notation } from '../../../console/records/values/format.ts'
-import { flatMembers, inline, jsonTokens, type Token } from '../../../console/records/values/json.ts'
+import { byPath, commonNames, measure, type Column } from '../../../console/records/values/columns.ts'
+import { formatValue } from '../../../console/records/values/format.ts'
+import { fieldsOf, inline, jsonTokens, type Token } from '../../../console/records/values/json.ts'
+import { Tree } from '../../../console/records/values/tree.ts'
 
 const joined = (tokens: Iterable<Token>) => [...tokens].map(({ text }) => text).join('')
-const formatted = (value: string | Uint8Array, notation: Notation, bytesMax = Infinity) =>
+const formatted = (value: string | Uint8Array, notation: 'text' | 'hex', bytesMax = Infinity) =>
   joined(formatValue(Buffer.from(value), notation, bytesMax).flat())
+/** Remarks are in angle brackets. */
+const indented = (json: string, toggled: number[] = [], isWhole = true) =>
+  Array.from(new Tree(json).visible(toggled, isWhole), ({ depth, tokens }) => {
+    const texts = tokens.map(({ kind, text }) => (kind === 'remark' ? `<${text}>` : text))
+    return '  '.repeat(depth) + texts.join('')
+  }).join('\n')
 
 test('formatting keeps numbers, escapes, repeated names and the order of names', () => {
   const source = '{"2":12345678901234567890,"1":[1.50,1e400,-0],"1":"\\u00fc","e":{}}'
-  const shown = formatted(source, 'json')
-  assert.equal(shown.replaceAll(/\s/g, ''), source)
-  assert.match(shown, /^\{\n {2}"2": 12345678901234567890,\n {2}"1": \[\n {4}1\.50,/)
+  const shown = indented(source)
+  assert.equal(shown.replaceAll(/\s|<.*>/g, ''), source)
+  assert.match(
+    shown,
+    /^\{\n {2}"2": 12345678901234567890,<beyond 2\^53>\n {2}"1": \[<repeated name>\n {4}1\.50,/,
+  )
+  assert.equal(shown.match(/repeated name/g)?.length, 2)
 })
 
 test('any JSON is indented as JSON.stringify would do it', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
-      assert.equal(formatted(JSON.stringify(value), 'json'), JSON.stringify(value, undefined, 2))
+      const expected = JSON.stringify(value, undefined, 2)
+      fc.pre(expected.split('\n').length <= 40)
+      assert.equal(indented(JSON.stringify(value)).replaceAll('<beyond 2^53>', ''), expected)
     }),
+  )
+})
+
+test('objects and arrays fold, and large ones begin folded', () => {
+  const json = JSON.stringify({ items: Array.from({ length: 50 }, () => 0), user: { name: 'Ada' } })
+  assert.equal(indented(json, [53]), '{\n  "items": [<50 items>],\n  "user": {<1 field>}\n}')
+  assert.equal(indented(json, [1]), JSON.stringify(JSON.parse(json), undefined, 2))
+  assert.match(
+    indented(JSON.stringify('x'.repeat(3_000)), [], false),
+    /^"x{1999}<and 1,002 more characters>$/,
   )
 })
 
@@ -38,13 +61,14 @@ test('a line drops the outer braces and the quotes of names', () => {
   assert.equal(joined(inline('{ "a":1,\n"b":{"c":[true,"x"]}}')), 'a: 1, b: {c: [true, "x"]}')
   assert.equal(joined(inline('[{"a":1}]')), '[{a: 1}]')
   assert.equal(joined(inline('{}')), '{}')
+  assert.equal(joined(inline('{"a: 1, b":2}')), '"a: 1, b": 2')
 })
 
 test('a mebibyte becomes small blocks and few elements, and loses nothing', () => {
   const numbers = JSON.stringify(Array.from({ length: 150_000 }, (_, index) => index))
   const oneLine = '😀'.repeat(2 ** 18)
   for (const [value, notation] of [
-    [numbers, 'json'],
+    [numbers, 'text'],
     [oneLine, 'text'],
   ] as const) {
     const blocks = formatValue(Buffer.from(value), notation, Infinity)
@@ -58,7 +82,6 @@ test('a mebibyte becomes small blocks and few elements, and loses nothing', () =
 
 test('the head of a value ends before a character that it would cut', () => {
   assert.equal(textOf(Buffer.from('aü€'), 5), 'aü')
-  assert.equal(formatted('{"a":"unfinished"}', 'json', 9), '{\n  "a": "unf')
 })
 
 test('hex shows offsets, bytes and their text', () => {
@@ -73,17 +96,29 @@ test('only raster images count as images', () => {
   assert.equal(rasterType(Buffer.from('<svg onload="alert(1)"/>')), undefined)
 })
 
-const columnsOf = (...values: string[]) => chooseColumns(values.map(flatMembers))
+function columnsAfter(before: Column[], ...texts: string[]): Column[] {
+  const values = texts.map((text) => byPath(fieldsOf(text)))
+  return measure(commonNames(values, before), values, before)
+}
+const columnsOf = (...texts: string[]) => columnsAfter([], ...texts)
 
-test('flat objects with the same fields get columns', () => {
+test('objects with the same fields get columns', () => {
   assert.deepEqual(columnsOf('{"n":1,"city":"Zürich"}', '{"city":"Rome","n":null}', '[]'), [
     { name: 'n', isNumeric: true, characters: 1 },
     { name: 'city', isNumeric: false, characters: 6 },
   ])
 })
 
-test('nested, wide or mixed values get no columns', () => {
-  assert.deepEqual(columnsOf('{"a":{"b":1}}'), [])
+test('a nested field is a column too', () => {
+  assert.deepEqual(
+    columnsOf('{"a":{"b":1},"c":[]}').map(({ name }) => name),
+    ['a.b', 'c'],
+  )
+})
+
+test('wide or mixed values, lists and repeated names get no columns', () => {
+  assert.deepEqual(columnsOf('{"a":[1,2]}'), [])
+  assert.deepEqual(columnsOf('{"a":1,"a":2}'), [])
   assert.deepEqual(
     columnsOf(JSON.stringify(Object.fromEntries(Array.from({ length: 9 }, (_, index) => [index, 0])))),
     [],
@@ -93,5 +128,5 @@ test('nested, wide or mixed values get no columns', () => {
 
 test('columns keep their order and do not shrink while they still fit', () => {
   const before = columnsOf('{"a":"long value","b":1}')
-  assert.deepEqual(chooseColumns([flatMembers('{"b":2,"a":"x"}')], before), before)
+  assert.deepEqual(columnsAfter(before, '{"b":2,"a":"x"}'), before)
 })

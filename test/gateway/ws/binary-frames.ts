@@ -29,7 +29,7 @@ export function asTextFrame({ frame, values }: BinaryMessage): Record<string, un
   }
   const header = BINARY_FRAMES.binaryRecords.parse(frame)
   let at = 0
-  const records = header.records.map(({ form, size, ...record }) => {
+  const records = header.records.map(({ form, size, appendedAt: _at, headerList: _list, ...record }) => {
     if (form === undefined || size === undefined) return record
     const value = values.subarray(at, (at += size))
     assert.equal(value.length, size, 'Each value is whole.')

@@ -2287,6 +2287,17 @@ export interface components {
              * @description Bytes of the value, which follows the header; a tombstone has none.
              */
             size?: number;
+            /**
+             * Format: date-time
+             * @description The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.
+             */
+            appendedAt?: string;
+            /** @description All headers in their order, if a name is repeated. Not sent to groups. */
+            headerList?: components["schemas"]["ListedHeader"][];
+        };
+        ListedHeader: {
+            name: string;
+            base64: string;
         };
         /** @description The state of the cluster. It is the first event, and is sent again whenever it changes. */
         SnapshotEvent: {

@@ -257,6 +257,16 @@ const binaryForm = z
   .openapi({ description: 'The kind of the value. Default: bytes.' })
 const binarySize = count('Bytes of the value, which follows the header; a tombstone has none.').optional()
 
+const appendedAt = z.string().optional().openapi({
+  format: 'date-time',
+  description:
+    'The time of the append, which `from=time:` uses, if `timestamp` is another. Not sent to groups.',
+})
+const headerList = z
+  .array(z.object({ name: z.string(), base64: z.string() }).openapi('ListedHeader'))
+  .optional()
+  .openapi({ description: 'All headers in their order, if a name is repeated. Not sent to groups.' })
+
 /** The frames that differ in `synod.v1.bin`. Values follow the header, in record order. */
 export const BINARY_FRAMES = {
   binaryProduce: produceEnvelope
@@ -279,7 +289,7 @@ export const BINARY_FRAMES = {
       records: z.array(
         sentRecord
           .omit({ value: true, text: true, base64: true })
-          .extend({ form: binaryForm, size: binarySize })
+          .extend({ form: binaryForm, size: binarySize, appendedAt, headerList })
           .strict()
           .openapi('BinaryRecord', { description: 'A record whose value follows the header.' }),
       ),

@@ -1,0 +1,135 @@
+import { curlOf } from '../../src/snippets/curl.ts'
+import { isLoggedIn } from '../api/caller.ts'
+import { currentBroker } from '../api/connection.ts'
+import { Button, CodeLine } from '../ui/controls.tsx'
+import { ExactText } from '../ui/exact/exact-text.tsx'
+import { plural } from '../ui/format.ts'
+import { setView } from '../ui/router.ts'
+import { Empty, Waiting } from '../ui/states.tsx'
+import { timeIn } from './address.ts'
+import { openProduce } from './produce/produce.tsx'
+import { scopeText } from './range.ts'
+import type { Snapshot, TailQuery } from './tail/messages.ts'
+import type { TailControl } from './use-tail.ts'
+import type { Miss } from './values/misses.ts'
+
+/** An empty list says where it has looked, why it found nothing there, and where else to look. */
+export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: TailControl; older: number }) {
+  if (snapshot?.problem !== undefined) return null
+  if (snapshot === undefined || snapshot.phase === 'starting' || snapshot.phase === 'reading')
+    return <Waiting lines={8} />
+  const { partition, from, to, filter, clock } = query
+  if (isLive && filter === '') return <NoRecords query={query} hadRecords={snapshot.startSum > 0} />
+  const looked = snapshot.received - snapshot.outside
+  const isTimed = timeIn(from) !== undefined
+  const isPart = isLive ? older > 0 : from !== 'earliest' || to !== undefined
+  const everywhere = { from: 'earliest', to: undefined, partition: undefined }
+  return (
+    <Empty title={titleOf(snapshot, query, older)}>
+      {looked > 0 && <Reasons snapshot={snapshot} filter={filter} />}
+      {isTimed && clock === 'stored' && (
+        <p class="muted">
+          A range uses the time at which records were stored. A producer can give a record another time.
+        </p>
+      )}
+      {isLive && <p class="muted">New records appear here if they match.</p>}
+      <div class="row">
+        {isTimed && clock === 'stored' && (
+          <Button onClick={() => setView({ clock: 'producer' })}>Use the producer’s time</Button>
+        )}
+        {(isPart || partition !== undefined) && (
+          <Button look={isLive ? 'primary' : ''} onClick={() => setView(everywhere)}>
+            {filter === '' ? 'Read' : 'Search'} the whole topic
+          </Button>
+        )}
+      </div>
+    </Empty>
+  )
+}
+
+function titleOf({ phase, received, outside, skipped }: Snapshot, query: TailQuery, older: number): string {
+  if (phase === 'paused') return `No match in the first ${plural(received, 'record')}`
+  if (older > 0) return `No match in the latest ${plural(received, 'record')}`
+  if (skipped > 0) return 'No record that is still stored matches'
+  return received === outside
+    ? `There are no records ${scopeText(query)}`
+    : `No record ${scopeText(query)} matches`
+}
+
+function Reasons({ snapshot: { misses, binary }, filter }: { snapshot: Snapshot; filter: string }) {
+  return (
+    <>
+      {misses.map((miss) => (
+        <Reason miss={miss} filter={filter} />
+      ))}
+      {misses.length === 0 && (
+        <p class="muted">Each term matches some record, but no record meets them all.</p>
+      )}
+      {binary > 0 && (
+        <p class="muted">
+          {plural(binary, 'value is', 'values are')} binary, and could be searched only for plain text.
+        </p>
+      )}
+    </>
+  )
+}
+
+const Code = ({ text }: { text: string }) => (
+  <code>
+    <ExactText text={text} />
+  </code>
+)
+
+function Reason({ miss, filter }: { miss: Miss; filter: string }) {
+  const { source, subject, isNegated, examples, instead } = miss
+  const term = <Code text={source} />
+  const values = examples.map((text, index) => [index > 0 && ', ', <Code text={text} />])
+  return (
+    <p class="muted">
+      {isNegated ? (
+        <>{term} excludes every searched record.</>
+      ) : subject === 'text' ? (
+        <>No searched record contains {term}.</>
+      ) : examples.length > 0 ? (
+        <>
+          No searched record has {term}. They have values such as {values}.
+        </>
+      ) : (
+        <>
+          No searched record has {subject === 'key' ? 'a key for' : 'the field of'} {term}.
+        </>
+      )}{' '}
+      {instead !== undefined && (
+        <Button
+          look="small"
+          onClick={() =>
+            setView({ filter: ` ${filter} `.replace(` ${source} `, () => ` ${instead} `).trim() })
+          }
+        >
+          Did you mean <Code text={instead} />
+        </Button>
+      )}
+    </p>
+  )
+}
+
+function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQuery; hadRecords: boolean }) {
+  const target = {
+    baseUrl: currentBroker.value.url,
+    path: `/v1/topics/${topic}/records`,
+    query: { partition },
+  }
+  const what = partition === undefined ? 'No records' : `Partition ${partition} has no records`
+  return (
+    <Empty title={`${what} ${hadRecords ? 'any more' : 'yet'}`}>
+      <p class="muted">
+        {hadRecords && 'The earlier ones have expired or were trimmed. '}Produce one, and it appears here at
+        once.
+      </p>
+      <CodeLine code={curlOf({ ...target, method: 'POST', body: 'hello', needsKey: isLoggedIn.value })} />
+      <Button needs={['produce', { topic }]} onClick={() => openProduce()}>
+        Produce a record
+      </Button>
+    </Empty>
+  )
+}

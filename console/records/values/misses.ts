@@ -1,0 +1,72 @@
+import { suggestName } from '../../../src/types/did-you-mean.ts'
+import { termsOf, type Term } from './filter.ts'
+import { unquoted } from './json.ts'
+import { matches, valuesFor, type Searchable } from './match.ts'
+
+const EXAMPLES_MAX = 4
+const EXAMPLE_CHARACTERS_MAX = 40
+/** Looking for a reason costs several times as much as searching, so a long search looks only at a sample. */
+const THOROUGH_RECORDS = 5_000
+const SAMPLE_EVERY = 20
+
+/** A term that no record has met. */
+export interface Miss {
+  readonly source: string
+  readonly subject: Term['subject']
+  readonly isNegated: boolean
+  /** Some values of its field. Empty if no record has the field. */
+  readonly examples: readonly string[]
+  /** A term that the user may have meant. */
+  readonly instead: string | undefined
+}
+
+/** Finds out why a filter matches nothing: which of its terms no record meets, and what records have instead. */
+export class Misses {
+  #open: { term: Term; examples: Set<string>; others: readonly Term[]; instead?: string | undefined }[]
+  #count = 0
+
+  constructor(terms: readonly Term[]) {
+    this.#open = terms.map((term) => ({ term, examples: new Set(), others: looserTerms(term) }))
+  }
+
+  /** Call this for every record, until one matches the whole filter. */
+  add(record: Searchable): void {
+    const isSample = this.#count++ < THOROUGH_RECORDS || this.#count % SAMPLE_EVERY === 0
+    this.#open = this.#open.filter(({ term }) => !matches([term], record))
+    for (const miss of this.#open) {
+      if (!isSample && miss.examples.size > 0) continue
+      for (const value of valuesFor(miss.term, record))
+        if (miss.examples.size < EXAMPLES_MAX)
+          miss.examples.add(
+            value.length > EXAMPLE_CHARACTERS_MAX ? `${value.slice(0, EXAMPLE_CHARACTERS_MAX)}…` : value,
+          )
+      if (isSample) miss.instead ??= miss.others.find((other) => matches([other], record))?.source
+    }
+  }
+
+  /** `paths` are the fields that records are known to have. */
+  list(paths: readonly string[]): Miss[] {
+    return this.#open.map(({ term, examples, instead }) => {
+      const { source, subject, isNegated, name, comparison, operand } = term
+      const isUnknown = subject === 'field' && examples.size === 0
+      const names = isUnknown ? paths.flatMap((path) => [path, ...path.split('.')]) : []
+      const similar = suggestName(name, names)
+      const corrected = similar && /^[\w.-]+$/.test(similar) ? `${similar}${comparison}${operand}` : undefined
+      return { source, subject, isNegated, examples: [...examples], instead: corrected ?? instead }
+    })
+  }
+}
+
+/** The same value as a part of the field, under the last name of the path, or anywhere. */
+function looserTerms({ subject, name, comparison, operand, isNegated }: Term): readonly Term[] {
+  if (subject === 'text' || isNegated) return []
+  const last = subject === 'key' ? '"key"' : name.split('.').at(-1)
+  if (comparison !== ':') return termsOf(`${last}${comparison}${operand}`)
+  const isBare = /^[\w.@-]+$/.test(operand)
+  const inner = JSON.stringify(unquoted(operand)).slice(1, -1)
+  const quote = isBare ? '' : '"'
+  const field = subject === 'key' ? 'key' : name
+  return [`${last}:${operand}`, `${field}:${quote}*${inner}*${quote}`, `${quote}${inner}${quote}`]
+    .map(termsOf)
+    .flatMap((terms) => (terms.length === 1 ? terms : []))
+}
