@@ -91,7 +91,7 @@ function Outcome({ request, progress }: { request: ExportRequest; progress: Expo
   if (file === undefined)
     return (
       <p class="note">
-        {searched}, {countText(saved)} found
+        {searched}, {countText(saved)} found. The export pauses while this tab is hidden.
       </p>
     )
   return (

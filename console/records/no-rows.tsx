@@ -25,7 +25,13 @@ export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: Tai
   const isPart = isLive ? older > 0 : from !== 'earliest' || to !== undefined
   const everywhere = { from: 'earliest', to: undefined, partition: undefined }
   return (
-    <Empty title={titleOf(snapshot, query, older)}>
+    <Empty title={older > 0 ? 'No match among the latest records' : titleOf(snapshot, isPart)}>
+      {looked > 0 && (
+        <p class="muted">
+          The search has covered {older > 0 && 'the latest '}
+          {plural(looked, 'record')} {scopeText(query)}.
+        </p>
+      )}
       {looked > 0 && <Reasons snapshot={snapshot} filter={filter} />}
       {isTimed && clock === 'stored' && (
         <p class="muted">
@@ -47,13 +53,10 @@ export function NoRows({ tail: { snapshot, query, isLive }, older }: { tail: Tai
   )
 }
 
-function titleOf({ phase, received, outside, skipped }: Snapshot, query: TailQuery, older: number): string {
-  if (phase === 'paused') return `No match in the first ${plural(received, 'record')}`
-  if (older > 0) return `No match in the latest ${plural(received, 'record')}`
-  if (skipped > 0) return 'No record that is still stored matches'
-  return received === outside
-    ? `There are no records ${scopeText(query)}`
-    : `No record ${scopeText(query)} matches`
+function titleOf({ phase, received, outside }: Snapshot, isPart: boolean): string {
+  if (phase === 'paused') return 'No record has matched so far'
+  if (received === outside) return isPart ? 'There are no records in this range' : 'There are no records'
+  return isPart ? 'No record matches in this range' : 'No record matches'
 }
 
 function Reasons({ snapshot: { misses, binary }, filter }: { snapshot: Snapshot; filter: string }) {
@@ -81,33 +84,27 @@ const Code = ({ text }: { text: string }) => (
 )
 
 function Reason({ miss, filter }: { miss: Miss; filter: string }) {
-  const { source, subject, isNegated, examples, instead } = miss
+  const { source, subject, name, isNegated, examples, instead } = miss
   const term = <Code text={source} />
   const values = examples.map((text, index) => [index > 0 && ', ', <Code text={text} />])
+  const correct = () => setView({ filter: ` ${filter} `.replace(` ${source} `, () => ` ${instead} `).trim() })
   return (
     <p class="muted">
       {isNegated ? (
-        <>{term} excludes every searched record.</>
+        <>{term} excludes all of them.</>
       ) : subject === 'text' ? (
-        <>No searched record contains {term}.</>
+        <>None of them contains {term}.</>
       ) : examples.length > 0 ? (
         <>
-          No searched record has {term}. They have values such as {values}.
+          None of them has {term}. They have values such as {values}.
         </>
       ) : (
-        <>
-          No searched record has {subject === 'key' ? 'a key for' : 'the field of'} {term}.
-        </>
+        <>They have no {subject === 'key' ? 'key' : ['field ', <Code text={name} />]}.</>
       )}{' '}
       {instead !== undefined && (
-        <Button
-          look="small"
-          onClick={() =>
-            setView({ filter: ` ${filter} `.replace(` ${source} `, () => ` ${instead} `).trim() })
-          }
-        >
-          Did you mean <Code text={instead} />
-        </Button>
+        <button type="button" class="suggestion" onClick={correct}>
+          Did you mean <Code text={instead} />?
+        </button>
       )}
     </p>
   )

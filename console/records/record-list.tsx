@@ -1,5 +1,6 @@
 import { useRef } from 'preact/hooks'
 import { ExactText } from '../ui/exact/exact-text.tsx'
+import { shownLength } from '../ui/exact/signs.ts'
 import { countText, plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
 import { clockText, dayText, zoneName } from '../ui/time.ts'
@@ -12,7 +13,7 @@ import type { Column } from './values/columns.ts'
 
 const KEY_CHARACTERS_MAX = 24
 /** A column that would be narrower makes the list scroll sideways. */
-const COLUMN_CHARACTERS_MIN = 10
+const COLUMN_CHARACTERS_MIN = 16
 const BOTH_CLOCKS = ['stored', 'producer'] as const
 const CLOCK_NAMES = { stored: 'Stored', producer: 'Producer’s time' }
 
@@ -48,7 +49,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
   useRowKeys(tail, snapshot, scrolling, open)
   const { clock } = tail.query
   // Beside the record panel, the values need the room. The panel has the rest.
-  const isCompact = open !== undefined || isNarrow
+  const isCompact = open !== undefined && !isNarrow
   const both = clock === 'stored' ? BOTH_CLOCKS : BOTH_CLOCKS.toReversed()
   const clocks = snapshot.hasTwoTimes && !isCompact ? both : [clock]
   const layout = {
@@ -56,7 +57,7 @@ export function RecordList({ tail, snapshot, isNarrow, open }: RecordListProps) 
     columns,
     isNarrow,
     hasMs: clocks.length === 1 && !isCompact,
-    hasPlace: isNarrow || !isCompact,
+    hasPlace: isNarrow ? clocks.length === 1 : !isCompact,
   }
   const template = useTemplate(records, layout)
   return (
@@ -107,11 +108,13 @@ function useTemplate(records: readonly RecordRow[], { clocks, columns, hasMs, ha
   const widths = useRef({ offset: 6, key: 3, stored: 6, producer: 6 }).current
   for (const row of records) {
     widths.offset = Math.max(widths.offset, countText(row.offset).length)
-    widths.key = Math.max(widths.key, row.key.map(({ text }) => text).join('').length)
+    widths.key = Math.max(widths.key, shownLength(row.key.map(({ text }) => text).join('')))
     for (const clock of clocks) widths[clock] = Math.max(widths[clock], dayText(row[`${clock}Ms`]).length)
   }
   const lead = [
-    ...clocks.map((clock) => widths[clock] + (hasMs ? 13 : 9)),
+    ...clocks.map((clock, index) =>
+      Math.max(widths[clock] + (hasMs ? 13 : 9), index === 0 && clock === 'producer' ? 20 : 0),
+    ),
     ...(hasPlace ? [3, widths.offset] : []),
     Math.min(KEY_CHARACTERS_MAX, widths.key) + 2,
   ]
@@ -188,22 +191,23 @@ function Row({ row, index, layout, isSelected, onPick }: RowProps) {
       aria-selected={isSelected}
       onMouseDown={pick}
     >
-      {clocks.map((clock) => (
-        <span role="gridcell" class="faint">
+      {clocks.map((clock, index) => (
+        <span role="gridcell" class="time faint">
+          {isNarrow && index > 0 && `${clock} `}
           {`${dayText(row[`${clock}Ms`])} ${clockText(row[`${clock}Ms`]).slice(0, hasMs ? 12 : 8)}`}
         </span>
       ))}
       {hasPlace && (
         <>
-          <span role="gridcell" class="number faint">
+          <span role="gridcell" class="number faint place">
             {row.partition}
           </span>
-          <span role="gridcell" class="number faint">
+          <span role="gridcell" class="number faint place">
             {countText(row.offset)}
           </span>
         </>
       )}
-      <span role="gridcell">
+      <span role="gridcell" class="key">
         <Tokens tokens={row.key} />
       </span>
       {isNarrow && row.hasColumns ? (

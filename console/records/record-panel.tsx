@@ -205,12 +205,8 @@ function Buttons({ record }: { record: Received }) {
           text={() => (form === 'bytes' ? base64Of(value) : textOf(value))}
         />
       )}
-      <CopyButton label="Copy as curl" text={curlOf(read)} />
-      <CopyButton
-        label="Copy record link"
-        icon="link"
-        text={location.origin + recordLink(topic, partition, offset)}
-      />
+      <CopyButton label="As curl" text={curlOf(read)} />
+      <CopyButton label="Link" icon="link" text={location.origin + recordLink(topic, partition, offset)} />
       {form && (
         <>
           <Button look="small" needs={['produce', { topic }]} onClick={() => openProduce(draftOf(record))}>

@@ -16,6 +16,7 @@ export function Tokens({
           kind !== 'punctuation' && (neighbour === undefined || neighbour.text === '·')
         const edges = [isStart && isEdge(tokens[index - 1]), isEnd && isEdge(tokens[index + 1])] as const
         const shown = withSigns(text, { keepsLines, edges })
+        if (kind === 'plain' && !isMarked && tokens.length === 1) return shown
         return isMarked ? <mark>{shown}</mark> : <span class={`json-${kind}`}>{shown}</span>
       })}
     </>

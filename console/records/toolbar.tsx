@@ -34,7 +34,7 @@ export function Toolbar({ topic, tail }: ToolbarProps) {
   return (
     <div class="records-tools row">
       <LiveButton tail={tail} />
-      <Button aria-haspopup="dialog" onClick={() => setDialog('from')}>
+      <Button look="from-button" aria-haspopup="dialog" onClick={() => setDialog('from')}>
         <span class="muted">From</span> {rangeText(query)}
         {timeIn(query.from) !== undefined && (
           <span class="muted">{query.clock === 'producer' ? 'producer’s time' : 'stored'}</span>
@@ -52,23 +52,29 @@ export function Toolbar({ topic, tail }: ToolbarProps) {
           </select>
         </label>
       )}
-      <FilterField
-        note={
-          hasRate
-            ? `${decimalText(foundPerSecond)} of ${decimalText(receivedPerSecond)} per second match`
-            : ''
-        }
-      />
-      <div class="records-more row">
-        <Button aria-haspopup="dialog" title="Columns" onClick={() => setDialog('columns')}>
+      <div class="records-search">
+        <FilterField
+          note={
+            hasRate
+              ? `${decimalText(foundPerSecond)} of ${decimalText(receivedPerSecond)} per second match`
+              : ''
+          }
+        />
+        <Button aria-haspopup="dialog" look="may-shrink" title="Columns" onClick={() => setDialog('columns')}>
           <Icon name="columns" size={14} />
           Columns
         </Button>
-        <Button aria-haspopup="dialog" title="Export" onClick={() => setDialog('export')}>
+        <Button aria-haspopup="dialog" look="may-shrink" title="Export" onClick={() => setDialog('export')}>
           <Icon name="download" size={14} />
           Export
         </Button>
-        <CopyButton label="Copy link" icon="link" look="wide-only" text={() => location.href} shortcut="l" />
+        <CopyButton
+          label="Copy link"
+          icon="link"
+          look="wide-only icon-only"
+          text={() => location.href}
+          shortcut="l"
+        />
       </div>
       {dialog === 'from' && <FromDialog topic={topic} query={query} onClose={close} />}
       {dialog === 'columns' && <ColumnsDialog tail={tail} onClose={close} />}
@@ -86,7 +92,7 @@ function LiveButton({ tail }: { tail: TailControl }) {
   }
   useShortcut('space', 'Hold the rows, or go live', toggle)
   return (
-    <Button look={`live-button${isRunning ? ' running' : ''}`} onClick={toggle}>
+    <Button look={`live-button${isRunning ? ' running' : isLive ? ' held' : ''}`} onClick={toggle}>
       <i />
       {isRunning ? 'Live' : isLive ? 'Held' : 'Go live'}
       <span class="grow muted">

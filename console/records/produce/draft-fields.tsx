@@ -73,7 +73,7 @@ function Unseen({ text }: { text: string }) {
   if (names.length === 0) return null
   return (
     <p class="small muted">
-      Stays, although it is not shown here:{' '}
+      Also contains, and keeps:{' '}
       {names.map((name) => (
         <span class="sign">{name.slice(0, 24)}</span>
       ))}

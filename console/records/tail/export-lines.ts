@@ -47,13 +47,13 @@ export function csvLine(record: Received, columns: readonly string[]): string {
 }
 
 /** Where a spreadsheet would see a formula. One that expects semicolons also starts cells after them and after line breaks. */
-const FORMULA = /(^|[;\t\r\n])(?=[ "]{0,64}[=+@＝＋－＠-])|^(?=\s)/g
+const FORMULA = /(?<=^|[;\t\r\n])(?=[ "]*[=+@＝＋－＠-])|^(?=\s)/g
 
 function csvRow(cells: readonly string[]): string {
   const safe = (cell: string): string => {
     // A spreadsheet would round a long id to 15 digits.
     if (/^-?\d+(?:\.\d+)?$/.test(cell)) return /^-?\d{16,}$/.test(cell) ? `'${cell}` : cell
-    return `"${cell.replaceAll(FORMULA, (before) => `${before}'`).replaceAll('"', '""')}"`
+    return `"${cell.replaceAll(FORMULA, "'").replaceAll('"', '""')}"`
   }
   return `${cells.map(safe).join(',')}\r\n`
 }

@@ -56,15 +56,13 @@ function beyondHead({ form, value }: Received, terms: readonly Term[], chosen: r
   const text = terms.length + chosen.length > 0 ? textOf(value) : ''
   const all = byPath(chosen.length > 0 ? fieldsOf(text) : [])
   const members = chosen.flatMap((name) =>
-    (all.get(name) ?? [])
-      .slice(0, CELL_VALUES_MAX + 1)
-      .map((field) => ({
-        ...field,
-        text:
-          field.text.length > LINE_CHARACTERS_MAX
-            ? JSON.stringify(shortened(unquoted(field.text)))
-            : field.text,
-      })),
+    (all.get(name) ?? []).slice(0, CELL_VALUES_MAX + 1).map((field) => ({
+      ...field,
+      text:
+        field.text.length > LINE_CHARACTERS_MAX
+          ? JSON.stringify(shortened(unquoted(field.text)))
+          : field.text,
+    })),
   )
   // A slice would keep the whole value in memory.
   return structuredClone({

@@ -1,3 +1,4 @@
+import { shownLength } from '../../ui/exact/signs.ts'
 import { unquoted, type Field } from './json.ts'
 
 const COLUMNS_MAX = 8
@@ -41,7 +42,9 @@ export function measure(
 ): Column[] {
   return names.map((name) => {
     const cells = values.map((value) => value?.get(name) ?? [])
-    const lengths = cells.map((cell) => cell.reduce((sum, { text }) => sum + unquoted(text).length + 2, -2))
+    const lengths = cells.map((cell) =>
+      cell.reduce((sum, { text }) => sum + shownLength(unquoted(text)) + 2, -2),
+    )
     const least = before.find((column) => column.name === name)?.characters ?? name.length
     const known = cells.flat().filter(({ text }) => text !== 'null')
     return {

@@ -80,17 +80,17 @@ function holds({ comparison, patterns, keepsInvisible }: Term, found: string): b
   return patterns.some((pattern) => {
     if (comparison === ':' && pattern.length > 1)
       return fitsPattern(pattern, value) || fitsPattern(pattern, value.trim())
-    const order = compare(value.trim(), pattern.join('*').trim())
+    const order = compare(value.trim(), pattern.join('*').trim(), comparison === '>')
     if (comparison === ':') return order === 0
     return (comparison.startsWith('>') ? order > 0 : order < 0) || (order === 0 && comparison.endsWith('='))
   })
 }
 
 /** NaN if a number is compared with text, so that `delay>60` does not match `"delay":null`. */
-function compare(value: string, operand: string): number {
+function compare(value: string, operand: string, isAfter: boolean): number {
   // An id such as 123e4567 is also a number, but too large to compute with.
   if (value === operand) return 0
-  if (DATE.test(operand)) return compareTimes(value, operand)
+  if (DATE.test(operand)) return compareTimes(value, operand, isAfter)
   if (NUMBER.test(value) !== NUMBER.test(operand)) return Number.NaN
   if (!NUMBER.test(operand)) return value < operand ? -1 : 1
   const difference = Number(value) - Number(operand)
@@ -99,8 +99,11 @@ function compare(value: string, operand: string): number {
   return mayBeRounded ? Number(BigInt(value) - BigInt(operand)) : difference
 }
 
-/** A day or a minute equals every time within it. Seconds and milliseconds since 1970 count as UTC. */
-function compareTimes(value: string, operand: string): number {
+/**
+ * A day or a minute equals every time within it, but `>` counts from its start. Seconds and milliseconds since 1970
+ * count as UTC.
+ */
+function compareTimes(value: string, operand: string, isAfter: boolean): number {
   const isEpoch = /^\d{10}(?:\d{3})?$/.test(value)
   const time = isEpoch ? new Date(Number(value.padEnd(13, '0'))).toISOString().toLowerCase() : value
   if (!DATE.test(time)) return Number.NaN
@@ -108,7 +111,7 @@ function compareTimes(value: string, operand: string): number {
     return Date.parse(time.toUpperCase()) - Date.parse(operand.toUpperCase())
   const plain = (text: string) => text.replaceAll('/', '-').replace(/^(.{10}) /, '$1t')
   const wanted = plain(operand).replace(/(?<=:\d\d|\.\d+)z$/, '')
-  const start = plain(time).slice(0, wanted.length)
+  const start = plain(time).slice(0, isAfter ? undefined : wanted.length)
   return start === wanted ? 0 : start < wanted ? -1 : 1
 }
 

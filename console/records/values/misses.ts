@@ -13,6 +13,7 @@ const SAMPLE_EVERY = 20
 export interface Miss {
   readonly source: string
   readonly subject: Term['subject']
+  readonly name: string
   readonly isNegated: boolean
   /** Some values of its field. Empty if no record has the field. */
   readonly examples: readonly string[]
@@ -52,21 +53,21 @@ export class Misses {
       const names = isUnknown ? paths.flatMap((path) => [path, ...path.split('.')]) : []
       const similar = suggestName(name, names)
       const corrected = similar && /^[\w.-]+$/.test(similar) ? `${similar}${comparison}${operand}` : undefined
-      return { source, subject, isNegated, examples: [...examples], instead: corrected ?? instead }
+      return { source, subject, name, isNegated, examples: [...examples], instead: corrected ?? instead }
     })
   }
 }
 
-/** The same value as a part of the field, under the last name of the path, or anywhere. */
+/** The same value under a simpler path, as a part of the field, or anywhere. */
 function looserTerms({ subject, name, comparison, operand, isNegated }: Term): readonly Term[] {
   if (subject === 'text' || isNegated) return []
   const last = subject === 'key' ? '"key"' : name.split('.').at(-1)
-  if (comparison !== ':') return termsOf(`${last}${comparison}${operand}`)
+  const simple = (name || 'key').replaceAll(/^value\.|\[\d+\]|\.\d+(?=\.|$)/g, '')
+  const moved = [simple, last].map((path) => `${path}${comparison}${operand}`)
   const isBare = /^[\w.@-]+$/.test(operand)
   const inner = JSON.stringify(unquoted(operand)).slice(1, -1)
   const quote = isBare ? '' : '"'
   const field = subject === 'key' ? 'key' : name
-  return [`${last}:${operand}`, `${field}:${quote}*${inner}*${quote}`, `${quote}${inner}${quote}`]
-    .map(termsOf)
-    .flatMap((terms) => (terms.length === 1 ? terms : []))
+  const wider = comparison === ':' ? [`${field}:${quote}*${inner}*${quote}`, `${quote}${inner}${quote}`] : []
+  return [...moved, ...wider].map(termsOf).flatMap((terms) => (terms.length === 1 ? terms : []))
 }

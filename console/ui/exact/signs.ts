@@ -58,6 +58,11 @@ export function revealed(
   return pieces
 }
 
+/** About how many characters wide the text is with its signs. */
+export function shownLength(text: string): number {
+  return revealed(text).reduce((sum, piece) => sum + piece.text.length + Number(piece.isSign), 0)
+}
+
 function signOf(character: string): string {
   const code = character.codePointAt(0)!
   const hex = code.toString(16).toUpperCase()

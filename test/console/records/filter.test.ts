@@ -158,7 +158,7 @@ test('a search without a match names the term, what records have, and what may h
   assert.deepEqual(missesOf('delay>1 orign:ORD'), [['orign:ORD', [], 'origin:ORD']])
   assert.deepEqual(missesOf('origin:LAX'), [['origin:LAX', ['ORD', 'PHX'], undefined]])
   assert.deepEqual(missesOf('name:ada'), [['name:ada', ['Ada Lovelace', 'Jürgen'], 'name:*ada*']])
-  assert.deepEqual(missesOf('value.crew[0].id:1'), [['value.crew[0].id:1', [], '1']])
+  assert.deepEqual(missesOf('value.crew[0].id:1'), [['value.crew[0].id:1', [], 'crew.id:1']])
   assert.deepEqual(missesOf('key:inner'), [['key:inner', ['LIT'], '"key":inner']])
   assert.deepEqual(missesOf('delay>1 origin:PHX'), [])
 })

@@ -104,7 +104,7 @@ const columnsOf = (...texts: string[]) => columnsAfter([], ...texts)
 
 test('objects with the same fields get columns', () => {
   assert.deepEqual(columnsOf('{"n":1,"city":"Zürich"}', '{"city":"Rome","n":null}', '[]'), [
-    { name: 'n', isNumeric: true, characters: 1 },
+    { name: 'n', isNumeric: true, characters: 4 },
     { name: 'city', isNumeric: false, characters: 6 },
   ])
 })
