@@ -55,7 +55,7 @@ function liveText({ received, found, skipped, dropped, length }: Snapshot, isFil
 }
 
 function readText(snapshot: Snapshot, isSearch: boolean): string {
-  const { phase, received, matched, found, total, skipped, dropped, length } = snapshot
+  const { phase, received, matched, found, total, outside, skipped, dropped, length } = snapshot
   const all = plural(Math.max(total, received), 'record')
   const partOf = (count: number) => (count < total ? `${countText(count)} of ${all}` : all)
   const parts = isSearch
@@ -64,6 +64,8 @@ function readText(snapshot: Snapshot, isSearch: boolean): string {
         `${countText(matched)} found${received + skipped < total ? ' so far' : ''}`,
       ]
     : [`${partOf(found)} read`]
+  if (outside > 0 && received - outside > matched)
+    parts.splice(1, 0, `${countText(received - outside)} in the range`)
   if (skipped > 0) parts.push(`${countText(skipped)} left the topic before they were read`)
   if (dropped > 0) parts.push(`${countText(dropped + 1)} to ${countText(dropped + length)} are listed`)
   else if (isSearch && found < matched && phase === 'paused')

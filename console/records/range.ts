@@ -1,5 +1,5 @@
 import { countText } from '../ui/format.ts'
-import { dayText, inputTime, parseInputTime } from '../ui/time.ts'
+import { dayText, inputTime, parseInputTime, zoneName } from '../ui/time.ts'
 import { isOffset, timeIn } from './address.ts'
 import type { TailQuery } from './tail/messages.ts'
 
@@ -35,12 +35,13 @@ export function rangeText({ from, to }: TailQuery): string {
   return `${start} to ${dayText(toMs) === dayText(fromMs) ? clock(toMs) : text(to, toMs)}`
 }
 
-/** What a query covers, for the end of a sentence: "in partition 2 that were stored from Dec 25 10:00 on". */
+/** What a query covers, for the end of a sentence: "in partition 2 stored from Dec 25 10:00 UTC on". */
 export function scopeText(query: TailQuery): string {
   const { topic, partition, from, to, clock } = query
+  const fromMs = timeIn(from)
   const place = partition === undefined ? `in ${topic}` : `in partition ${partition}`
   if (from === undefined || (from === 'earliest' && to === undefined)) return place
-  const range = `from ${rangeText(query)}${to === undefined ? ' on' : ''}`
-  if (timeIn(from) === undefined) return `${place} ${range}`
+  const range = `from ${rangeText(query)}${fromMs === undefined ? '' : ` ${zoneName(fromMs)}`}${to === undefined ? ' on' : ''}`
+  if (fromMs === undefined) return `${place} ${range}`
   return `${place} ${clock === 'producer' ? 'with a producer’s time' : 'stored'} ${range}`
 }

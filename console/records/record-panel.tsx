@@ -61,9 +61,12 @@ export function RecordPanel({ topic, position, actions, onClose }: RecordPanelPr
     <aside class="record-panel" aria-label="Record">
       <header>
         <h2>
-          {topic.name} / {partition} / {countText(offset)}
+          {topic.name} / {partition} / {countText(offset)}{' '}
+          <span class="small faint">
+            {record && (record.form ? plural(record.value.length, 'byte') : 'tombstone')}
+          </span>
         </h2>
-        <p class="small faint">{record && <Summary record={record} />}</p>
+        <p class="small faint">{record && `Stored ${dateTimeText(timesOf(record).storedMs)}`}</p>
         {shown && shown.notations.length > 1 && (
           <Segmented
             label="Show the value as"
@@ -100,11 +103,6 @@ export function RecordPanel({ topic, position, actions, onClose }: RecordPanelPr
       )}
     </aside>
   )
-}
-
-function Summary({ record }: { record: Received }) {
-  const size = record.form === undefined ? 'tombstone' : plural(record.value.length, 'byte')
-  return <>{`Stored ${dateTimeText(timesOf(record).storedMs)} · ${size}`}</>
 }
 
 function Key({ record, actions }: { record: Received; actions: FieldActions }) {

@@ -103,7 +103,7 @@ test('finding a record', WITH_BROWSER, async (t) => {
     assert.deepEqual(before.columns, ['customer.address.city'])
     assert.deepEqual(await accessibilityFindings(page), [])
     await press('Filter by this orderId')
-    await page.getByText(/searched, 1 found$/).waitFor()
+    await page.getByText(/in the range, 1 found$/).waitFor()
     assert.match(await filter.inputValue(), /^customer\.name:jurgen\* orderId:\d+$/)
     await page.goBack()
     await within(WAIT_MS, async () => assert.deepEqual(await state(), before))

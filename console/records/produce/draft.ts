@@ -1,4 +1,4 @@
-import { base64Of, type Call } from '../../../src/snippets/call.ts'
+import { base64Of, decoded, type Call } from '../../../src/snippets/call.ts'
 import { revealed } from '../../ui/exact/signs.ts'
 import type { Received } from '../tail/messages.ts'
 import { headersOf } from '../tail/received.ts'
@@ -132,7 +132,7 @@ function batchValue(draft: Draft): string | undefined {
   const { form, value } = draft
   const type = contentTypeOf(draft)
   const text = typeof value === 'string' ? value : textOf(value)
-  const isText = form !== 'bytes' || base64Of(text) === base64Of(value)
+  const isText = form !== 'bytes' || typeof decoded(value) === 'string'
   const guess = (type === '' ? isContainer(text) : isJson(draft)) ? 'json' : isText ? 'text' : 'bytes'
   const fitsHeader = /^(?:[!-~]+(?: +[!-~]+)*)?$/.test(type) && type.toLowerCase() !== CURL_TYPE
   const isDeclared = type !== '' && guess === 'json'
