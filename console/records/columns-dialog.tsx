@@ -7,7 +7,7 @@ import { columnsView } from './address.ts'
 import type { TailControl } from './use-tail.ts'
 import { folded } from './values/fold.ts'
 
-/** The fields that are columns now, whoever chose them. */
+/** The fields that are columns now, chosen or automatic. */
 export function columnNames({ columns, snapshot }: TailControl): readonly string[] {
   return columns === 'automatic' ? (snapshot?.columns.map(({ name }) => name) ?? []) : columns
 }

@@ -75,26 +75,37 @@ export function FilterField({ note }: { note: string }) {
           )}
         </span>
       </label>
-      <div id="filter-help" class="panel small">
-        {mistake !== undefined && (
-          <p class="trouble" role="alert">
-            {mistake}{' '}
-            {applied !== '' && applied !== text
-              ? 'The list still has the last filter.'
-              : 'The list is not filtered.'}
-          </p>
-        )}
-        {text === '' && (
-          <dl>
-            {EXAMPLES.map(([example, meaning]) => (
-              <>
-                <dt class="mono">{example}</dt>
-                <dd class="muted">{meaning}</dd>
-              </>
-            ))}
-          </dl>
-        )}
-      </div>
+      <Help isEmpty={text === ''} mistake={mistake} isFiltered={applied !== '' && applied !== text} />
+    </div>
+  )
+}
+
+function Help({
+  isEmpty,
+  mistake,
+  isFiltered,
+}: {
+  isEmpty: boolean
+  mistake: string | undefined
+  isFiltered: boolean
+}) {
+  return (
+    <div id="filter-help" class="panel small">
+      {mistake !== undefined && (
+        <p class="trouble" role="alert">
+          {mistake} {isFiltered ? 'The list still has the last filter.' : 'The list is not filtered.'}
+        </p>
+      )}
+      {isEmpty && (
+        <dl>
+          {EXAMPLES.map(([example, meaning]) => (
+            <>
+              <dt class="mono">{example}</dt>
+              <dd class="muted">{meaning}</dd>
+            </>
+          ))}
+        </dl>
+      )}
     </div>
   )
 }

@@ -118,7 +118,7 @@ function NoRecords({ query: { topic, partition }, hadRecords }: { query: TailQue
   }
   const what = partition === undefined ? 'No records' : `Partition ${partition} has no records`
   return (
-    <Empty title={`${what} ${hadRecords ? 'any more' : 'yet'}`}>
+    <Empty title={`${what} ${hadRecords ? 'left' : 'yet'}`}>
       <p class="muted">
         {hadRecords && 'The earlier ones have expired or were trimmed. '}Produce one, and it appears here at
         once.

@@ -1,3 +1,4 @@
+import type { RefObject } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
 import { setView, view } from '../ui/router.ts'
@@ -13,7 +14,7 @@ import { RecordList } from './record-list.tsx'
 import { RecordPanel } from './record-panel.tsx'
 import { TimeBar } from './time-bar.tsx'
 import { Toolbar } from './toolbar.tsx'
-import { useTail } from './use-tail.ts'
+import { useTail, type TailControl } from './use-tail.ts'
 import { termFor, termsOf } from './values/filter.ts'
 
 /** A narrower list gives each record two lines. */
@@ -47,20 +48,7 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
   const older = topic.partitions
     .filter(({ partition }) => partition === (query.partition ?? partition))
     .reduce((count, { logStart = 0 }) => count - logStart, tail.isLive ? (snapshot?.startSum ?? 0) : 0)
-  const names = columnNames(tail)
-  const actions = useMemo<FieldActions>(
-    () => ({
-      columns: names,
-      onColumn: (path) => toggleColumn(names, path),
-      onFilter(path, value) {
-        const terms = [...termsOf(query.filter).map(({ source }) => source), termFor(path, value)]
-        // On a phone, the record hides the list.
-        const isHidden = ref.current !== null && getComputedStyle(ref.current).visibility === 'hidden'
-        setView({ filter: [...new Set(terms)].join(' '), ...(isHidden && { at: undefined }) })
-      },
-    }),
-    [JSON.stringify(names), query.filter],
-  )
+  const actions = useFieldActions(tail, ref)
   return (
     <div class="records">
       <Toolbar topic={topic} tail={tail} />
@@ -94,5 +82,22 @@ export function Records({ topic }: { topic: Schemas['Topic'] }) {
         )}
       </div>
     </div>
+  )
+}
+
+function useFieldActions(tail: TailControl, list: RefObject<HTMLElement | null>): FieldActions {
+  const names = columnNames(tail)
+  return useMemo<FieldActions>(
+    () => ({
+      columns: names,
+      onColumn: (path) => toggleColumn(names, path),
+      onFilter(path, value) {
+        const terms = [...termsOf(tail.query.filter).map(({ source }) => source), termFor(path, value)]
+        // On a phone, the record hides the list.
+        const isHidden = list.current !== null && getComputedStyle(list.current).visibility === 'hidden'
+        setView({ filter: [...new Set(terms)].join(' '), ...(isHidden && { at: undefined }) })
+      },
+    }),
+    [JSON.stringify(names), tail.query.filter],
   )
 }

@@ -197,7 +197,7 @@ test('finding a record', WITH_BROWSER, async (t) => {
   await t.test('a record that was trimmed is not replaced by another', async () => {
     await ask(url, 'POST /v1/topics/odd/partitions/0/trim', { beforeOffset: 1 })
     await page.goto(`${url}/console/topics/odd#at=0:0`)
-    await page.getByText('No records any more').waitFor()
+    await page.getByText('No records left').waitFor()
     await panel.getByRole('alert').waitFor()
   })
 })

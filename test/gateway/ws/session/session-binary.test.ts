@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../../src/errors.ts'
 import { BINARY_CODEC } from '../../../../src/gateway/ws/session/session-binary.ts'
+import { BINARY_FRAMES } from '../../../../src/gateway/ws/session/session-frames.ts'
 import type { RecordForm } from '../../../../src/types/record.ts'
 import { eventually } from '../../../support/eventually.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -55,6 +56,37 @@ test('subscriptions share a message only if their id and position are equal', ()
     const { frame } = decodeBinary(payloadOf(BINARY_CODEC.records({ ...chunk, ...cut }, HEAD)))
     assert.equal((frame['records'] as unknown[]).length, 2)
   }
+})
+
+test('only a record that needs them has the time of its append and the list of its headers', () => {
+  const { appendedAtMs } = countedBatch([storedRecord(0)])
+  const batch = countedBatch([
+    storedRecord(0, {
+      timestampMs: appendedAtMs,
+      headers: [
+        ['a', '1'],
+        ['A', '2'],
+      ],
+    }),
+    storedRecord(1, {
+      timestampMs: appendedAtMs + 1,
+      headers: [
+        ['a', '1'],
+        ['a', Uint8Array.of(255)],
+      ],
+    }),
+  ])
+  const chunk = { partition: 0, batches: [batch], fromOffset: 0, nextOffset: 2, byteLength: 0 }
+  const { frame } = decodeBinary(payloadOf(BINARY_CODEC.records(chunk, HEAD)))
+  const { records } = BINARY_FRAMES.binaryRecords.parse(frame)
+  assert.deepEqual(pluck(records, 'appendedAt'), [undefined, new Date(appendedAtMs).toISOString()])
+  assert.deepEqual(pluck(records, 'headerList'), [
+    undefined,
+    [
+      { name: 'a', base64: 'MQ==' },
+      { name: 'a', base64: '/w==' },
+    ],
+  ])
 })
 
 test('any records become a header and their values, byte for byte, wherever a chunk begins and ends', () => {
