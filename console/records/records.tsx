@@ -18,7 +18,7 @@ import { useTail, type TailControl } from './use-tail.ts'
 import { termFor, termsOf } from './values/filter.ts'
 
 /** A narrower list gives each record two lines. */
-const ONE_LINE_WIDTH_MIN = 520
+const ONE_LINE_WIDTH_MIN = 500
 
 /** The Records tab of a topic. */
 export function Records({ topic }: { topic: Schemas['Topic'] }) {

@@ -53,7 +53,12 @@ function Bars({
   const [fromMs, toMs] = query.clock === 'stored' ? [timeIn(query.from), timeIn(query.to)] : []
   const listed = snapshot?.rows.flatMap((row) => ('gap' in row ? [] : row.storedMs)) ?? []
   const chosen = fromMs !== undefined && toMs !== undefined ? [fromMs, toMs - 1] : listed
-  const [first, end] = spanOf(pointed ? [pointed.atMs, pointed.pressedMs ?? pointed.atMs] : chosen)
+  const isOutside = chosen.every((timeMs) => timeMs < startMs) || chosen.every((timeMs) => timeMs >= endMs)
+  const [first, end] = pointed
+    ? spanOf([pointed.atMs, pointed.pressedMs ?? pointed.atMs])
+    : isOutside && toMs !== undefined
+      ? [0, 0]
+      : spanOf(chosen)
   const range = [startMs + first * bucketMs, startMs + end * bucketMs] as const
   const release = (): void => {
     if (pointed?.pressedMs !== undefined)
