@@ -110,7 +110,7 @@ test('the records of a topic', WITH_BROWSER, async (t) => {
         assert.equal(await panelOf(other).innerText(), await panel.innerText()),
       )
       await other.keyboard.press('u')
-      await untilText(panelOf(other), / UTC · /)
+      await untilText(panelOf(other), /Stored .* UTC/)
       await page.keyboard.press('Escape')
       await panel.waitFor({ state: 'detached' })
     },
