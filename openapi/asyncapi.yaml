@@ -2567,7 +2567,7 @@ components:
           description: "Groups only: changes if the group is deleted and created again."
         topicId:
           type: string
-          description: Changes if the topic is deleted and created again, which reuses its offsets.
+          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
       required:
         - type
         - id

@@ -756,7 +756,7 @@ components:
           description: "Groups only: changes if the group is deleted and created again."
         topicId:
           type: string
-          description: Changes if the topic is deleted and created again, which reuses its offsets.
+          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
       required:
         - type
         - id
@@ -3300,7 +3300,7 @@ components:
           format: int64
         topicId:
           type: string
-          description: Changes if the topic is deleted and created again, which reuses its offsets.
+          description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
         records:
           type: array
           items:
@@ -9559,9 +9559,9 @@ paths:
             Synod-Topic-Id:
               schema:
                 type: string
-                description: Changes if the topic is deleted and created again, which reuses its offsets.
+                description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
               required: true
-              description: Changes if the topic is deleted and created again, which reuses its offsets.
+              description: Changes if the topic is created again, here or in another cluster, which reuses its offsets.
             Synod-Fence:
               schema:
                 type: integer

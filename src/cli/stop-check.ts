@@ -22,7 +22,7 @@ export function stopCheckText(
   broker: number,
   { safe, metadata, internalTopics, examples }: StopCheckJson,
 ): string {
-  if (safe) return `Writes would continue without broker ${broker}.`
+  if (safe) return `Broker ${broker} can stop: no write depends on it.`
   const parts = [
     { name: 'the metadata', impact: metadata },
     { name: 'the internal topics', impact: internalTopics },

@@ -28,7 +28,12 @@ export function usableLogs(
     const at = time.atMs()
     logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
   }
-  logs = inTurn(group, logs).slice(0, countMax)
+  logs = inTurn(group, logs)
+  // A full partition comes last. It stays, because a settlement in the same entry may make room.
+  const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
+  if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
+    logs.sort((a, b) => isFull(a) - isFull(b))
+  logs = logs.slice(0, countMax)
   if (group.mode === 'ordered' || group.config.order === 'key') return logs
   let missing = demand.records
   const last = logs.findIndex((log) => (missing -= unreadCount(group, log)) <= 0)

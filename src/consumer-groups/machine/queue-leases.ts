@@ -43,20 +43,22 @@ export class QueueLeases {
       if (first <= at) due += partition.records!.ready.countDue(at, GROUP_LIMITS.recordsPerDelivery - due)
     }
     let unread = 0
-    let room = this.#state.roomForNew(group)
+    let fresh = 0
     for (const log of logs) {
       const partition = group.partitions[log.partition]
       const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
       unread += count
+      if (count === 0) continue
       // The lease will drop trimmed records, which may make room.
-      if (count > 0 && partition?.records !== undefined && log.start > partition.start) room ||= 1
+      const mayGetRoom = partition?.records !== undefined && log.start > partition.start
+      fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
     }
-    const count = due + Math.min(unread, room)
+    const count = due + Math.min(fresh, this.#state.room(group) || 1)
     const allowed = allowedCount(group, at)
     if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
     if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
     if (unread === 0) return unavailable('no-records', retryAt)
-    const isShardFull = group.open + group.backlogCount < group.config.openMax
+    const isShardFull = this.#state.room(group) < group.config.openMax - group.open
     return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
   }
 
@@ -117,7 +119,7 @@ export class QueueLeases {
     const { group, next: first } = partition
     const keyless = leased(UNTRIED, draft)
     let offset = first
-    for (; offset < end && draft.remaining > 0 && state.roomForNew(group) > 0; offset++) {
+    for (; offset < end && draft.remaining > 0 && state.roomForNew(group, partition) > 0; offset++) {
       // The position may have moved since the coordinator read the keys.
       const key = group.config.order === 'key' ? keys?.hashes[offset - keys.from] : null
       if (key === undefined) break

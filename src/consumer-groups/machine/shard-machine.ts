@@ -105,15 +105,21 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     return this.#parts.backlogs.wantedCount(backlog)
   }
 
+  /** Whether the group may open a new record of this partition. */
+  hasRoom(group: Group, partition: number): boolean {
+    return this.#parts.state.roomForNew(group, group.partitions[partition]) > 0
+  }
+
   blockedBy(group: Group): GroupStatus['blockedBy'] {
-    if (this.#parts.state.roomForNew(group) > 0) return undefined
+    const { state } = this.#parts
+    if (group.partitions.every((partition) => state.roomForNew(group, partition) > 0)) return undefined
     // An ordered group needs room only to park a failing record.
     if (
       group.mode === 'ordered' &&
       !group.partitions.some(({ attempts }) => isExhausted(group.config, attempts))
     )
       return undefined
-    return group.open + group.backlogCount < group.config.openMax ? 'shard' : largestBacklog(group)
+    return state.room(group) < group.config.openMax - group.open ? 'shard' : largestBacklog(group)
   }
 
   /** Throws `IncompatibleVersionError` for an entry of a newer version, before it changes anything. */

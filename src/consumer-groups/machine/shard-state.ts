@@ -190,9 +190,16 @@ export class ShardState {
     return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
   }
 
-  /** Each backlog keeps a place for its next record, which new records would otherwise always take. */
-  roomForNew(group: Group): number {
-    return Math.max(0, this.room(group) - group.backlogCount)
+  /**
+   * Each backlog keeps a place for its next record, which new records would otherwise always take. The last tenth of
+   * `openMax` is for the partitions that have less than their share, so that one whose records all fail cannot stop them.
+   */
+  roomForNew(group: Group, partition: Partition | undefined): number {
+    const { config, partitions, backlogCount } = group
+    const room = this.room(group) - backlogCount
+    const ownRoom = Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
+    const sharedRoom = Math.ceil(config.openMax * 0.9) - group.open
+    return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
   }
 
   countLost(group: Group, count: number): void {

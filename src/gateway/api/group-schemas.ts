@@ -18,14 +18,11 @@ export const groupNameSchema = z
   .regex(TOPIC_NAME)
   .openapi({ description: 'The name of a consumer group.', example: 'mailer' })
 
-export const memberNameSchema = z
-  .string()
-  .regex(MEMBER_NAME)
-  .openapi({
-    description:
-      'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
-    example: 'worker-1',
-  })
+export const memberNameSchema = z.string().regex(MEMBER_NAME).openapi({
+  description:
+    'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
+  example: 'worker-1',
+})
 
 export const groupModeSchema = z.enum(GROUP_MODES).openapi('GroupMode', {
   description:
@@ -62,7 +59,7 @@ export const releaseDelaySchema = count(`How long released records wait. Default
 
 export const topicIdSchema = z
   .string()
-  .describe('Changes if the topic is deleted and created again, which reuses its offsets.')
+  .describe('Changes if the topic is created again, here or in another cluster, which reuses its offsets.')
 
 export const positionShape = {
   partition: partitionNumber,

@@ -3,7 +3,6 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { SynodError } from '../../errors.ts'
 import type { Fetched, FetchRequest, GroupRef, Settlement } from '../../types/consumer-groups.ts'
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
-import type { Topic } from '../../types/topic.ts'
 import { encodeFairly, whileReserving } from '../follow/reader-scheduler.ts'
 import { createOnFirstUse } from '../follow/group-lookup.ts'
 import { idempotencyKeyOf } from '../records/append.ts'
@@ -18,7 +17,7 @@ import {
 import { PAGE_BYTES, WAIT_MS_MAX } from '../records/page-bounds.ts'
 import { valueHeaders } from '../records/value-headers.ts'
 import { admitAgain } from '../server/caller.ts'
-import type { RequestContext } from '../server/context.ts'
+import { topicIdentity, type RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import { watchRequest } from '../server/long-requests.ts'
 import { choice, ClientGone, duration, wholeNumber, type Query } from '../server/request.ts'
@@ -31,12 +30,18 @@ export const LOST_IN_HEADER_MAX = 100
 const DEFAULT_WAIT_MS = 20_000
 const FLAG = ['true', 'false'] as const
 
+interface NamedTopic {
+  readonly name: string
+  /** See `topicIdentity`. */
+  readonly id: string
+}
+
 /** POST …/next: one record, with its value as the body. */
 export const fetchNext = fetchHandler(1, valueResponse)
 /** POST …/fetch: several records as JSON. */
 export const fetchRecords = fetchHandler(FETCH_RECORDS.default, jsonResponse)
 
-function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topic: Topic) => FullResponse) {
+function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topic: NamedTopic) => FullResponse) {
   return async (
     request: IncomingMessage,
     response: ServerResponse,
@@ -57,7 +62,8 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topic: To
     })
     try {
       const byteCount = fetched.records.reduce((sum, { record }) => sum + record.value.byteLength, 0)
-      const full = await encodeFairly(context.account, byteCount, () => format(fetched, ref.topic))
+      const topic = { name: ref.topic.name, id: topicIdentity(context, ref.topic) }
+      const full = await encodeFairly(context.account, byteCount, () => format(fetched, topic))
       if (response.destroyed) throw new ClientGone('The client disconnected before its records were sent.')
       admitAgain(context)
       reserveUntilSent(context, response, full.body.length)
@@ -140,7 +146,7 @@ async function release({ ports }: RequestContext, ref: GroupRef, { delivery }: F
     await ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
 }
 
-function valueResponse(fetched: Fetched, topic: Topic): FullResponse {
+function valueResponse(fetched: Fetched, topic: NamedTopic): FullResponse {
   const [leased] = fetched.records
   const headers = deliveryHeaders(fetched)
   if (leased === undefined) return { status: 204, headers, body: '' }
@@ -158,7 +164,7 @@ function valueResponse(fetched: Fetched, topic: Topic): FullResponse {
   return { status: 200, headers, body: Buffer.from(record.value) }
 }
 
-function jsonResponse(fetched: Fetched, topic: Topic): FullResponse {
+function jsonResponse(fetched: Fetched, topic: NamedTopic): FullResponse {
   const { delivery, leaseMs, why, lost, records } = fetched
   const head = JSON.stringify({
     delivery,

@@ -99,3 +99,11 @@ export function hintUrl({
     publicUrl?.startsWith('https:') === true || publicUrl?.startsWith(`http://${host}/`) === true
   return isPublic ? publicUrl : `http://${host}`
 }
+
+/** Identifies a topic to workers, which store it. A new cluster would reuse the plain id, for example after a developer's reset. */
+export function topicIdentity(
+  { ports }: Pick<GatewayContext, 'ports'>,
+  topic: { readonly id: string },
+): string {
+  return `${ports.cluster.clusterId.slice(0, 8)}-${topic.id}`
+}

@@ -86,5 +86,5 @@ test('synod broker stop-check says what would stop, and can wait until nothing w
     message,
   })
   const { lines, notes } = await runCommand(broker, 'broker', 'stop-check', '2', '--wait', '--url', url)
-  assert.deepEqual([notes, lines], [[`${message} Retrying.`], ['Writes would continue without broker 2.']])
+  assert.deepEqual([notes, lines], [[`${message} Retrying.`], ['Broker 2 can stop: no write depends on it.']])
 })

@@ -93,8 +93,11 @@ export class NaiveQueue {
     )
     unread.sort((a, b) => Number(a.partition < this.#turn) - Number(b.partition < this.#turn))
     for (const record of unread) {
-      const room = openMax - this.inState('leased', 'waiting', 'parked').length
+      const open = this.inState('leased', 'waiting', 'parked')
+      const room = openMax - open.length
       if (isFull || room <= backlogs.size) break
+      const own = open.filter(({ partition }) => partition === record.partition)
+      if (own.length >= openMax / this.partitions.length && open.length >= 0.9 * openMax) continue
       const lane = `${record.partition} ${record.key}`
       if (backlogs.has(lane) || this.#isKeyBusy(record)) {
         const waiting = this.inState('waiting').filter((other) => `${other.partition} ${other.key}` === lane)

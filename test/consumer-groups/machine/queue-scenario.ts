@@ -23,7 +23,7 @@ export class QueueScenario {
   constructor(random: Random, shard: TestShard) {
     const config = {
       attemptsMax: random.pick([1, 2, 4, null]),
-      openMax: random.pick([6, 40, 320]),
+      openMax: random.pick([6, 20, 320]),
       timeoutMs: random.pick([null, 15_000, 32_000]),
       concurrencyMax: random.pick([null, null, 4]),
       order: random.pick(['none', 'key'] as const),

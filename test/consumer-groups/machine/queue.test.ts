@@ -198,6 +198,14 @@ test('at openMax only retries are leased, until a trim makes room', () => {
   assert.equal(text(group.lease()), '0@1')
 })
 
+test('a partition whose records all fail leaves a tenth of openMax to the others', () => {
+  const group = new TestGroup('queue', [200, 0], { openMax: 100 })
+  group.settle(group.lease(200), { rest: { as: 'failed' } })
+  assert.deepEqual([group.state.open, group.tryLease()], [90, { why: 'open-full' }])
+  group.logs[1]!.end = 200
+  assert.deepEqual(group.lease(200).runs, [[1, 0, 10]])
+})
+
 test('a delivery has at most 10 runs and 1,000 records', () => {
   const scattered = new TestGroup('queue', upTo(12).fill(1))
   assert.equal(scattered.lease(100).runs.length, 10)

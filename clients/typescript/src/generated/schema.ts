@@ -1715,7 +1715,7 @@ export interface components {
             timeoutMs?: number;
             /** @description Groups only: changes if the group is deleted and created again. */
             groupId?: string;
-            /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+            /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
             topicId?: string;
         };
         SessionPosition: {
@@ -3303,7 +3303,7 @@ export interface components {
              * @description The time that is left to settle the records or to extend their lease.
              */
             leaseMs: number;
-            /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+            /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
             topicId: string;
             records: components["schemas"]["LeasedRecord"][];
             /**
@@ -7955,7 +7955,7 @@ export interface operations {
                     "Synod-Attempt": number;
                     /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
                     "Synod-Source": string;
-                    /** @description Changes if the topic is deleted and created again, which reuses its offsets. */
+                    /** @description Changes if the topic is created again, here or in another cluster, which reuses its offsets. */
                     "Synod-Topic-Id": string;
                     /** @description Grows whenever a partition of an ordered group changes hands. */
                     "Synod-Fence"?: number;

@@ -4,7 +4,7 @@ import type { Timers } from '../../../time/clock.ts'
 import { fullGroupId } from '../../follow/group-lookup.ts'
 import { fieldError } from '../../records/batch-body.ts'
 import { recordIdText } from '../../records/group-fields.ts'
-import type { RequestContext } from '../../server/context.ts'
+import { topicIdentity, type RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { findGroupTarget, GroupSubscription, type GroupRequest } from '../groups/group-subscription.ts'
 import type { Pings } from '../groups/pings.ts'
@@ -79,7 +79,7 @@ export class SessionGroup extends GroupSubscription {
     const about = {
       timeoutMs: terms.timeoutMs ?? undefined,
       groupId: fullGroupId(ref, ref.id),
-      topicId: ref.topic.id,
+      topicId: topicIdentity(context, ref.topic),
     }
     await this.start(target, (member) =>
       send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs, ...about }),
