@@ -26,7 +26,11 @@ async def handle(record: GroupRecord) -> None:
 
 async def main(url: str, topic: str, action: str) -> None:
     ask = token if "TOKENS" in os.environ else None
-    async with SynodClient(url, key=os.getenv("KEY"), token=ask, ca_file=os.getenv("CA_FILE")) as client:
+    ca_file, cert_file, key_file = map(os.getenv, ("CA_FILE", "CERT_FILE", "KEY_FILE"))
+    client = SynodClient(
+        url, key=os.getenv("KEY"), token=ask, ca_file=ca_file, cert_file=cert_file, key_file=key_file
+    )
+    async with client:
         print(client, vars(client), file=sys.stderr)
         if action == "work":
             await client.work(topic, handle, group="g")
@@ -34,6 +38,9 @@ async def main(url: str, topic: str, action: str) -> None:
             async with client.subscribe(topic) as records:
                 async for record in records:
                     say(f"record {record.offset}")
+        elif action == "token":
+            created = await client.create_token(grants=[f"read:{topic}"], subject="ada", expires_in=600)
+            say(f"created {created.token} {created.expires_at.isoformat()}")
         else:
             for _ in range(int(os.getenv("COUNT", "1"))):
                 await client.produce(topic, [NewRecord.text("a")], tries_max=3)

@@ -1,8 +1,14 @@
 #!/bin/sh
 here=$(cd "$(dirname "$0")" && pwd)
-program=main
-if [ "$1" = worker ] || [ "$1" = caller ]; then
-  program=$1
+program=$here/main.py
+case "$1" in
+worker | caller)
+  program=$here/$1.py
   shift
-fi
-PYTHONPATH="$here/../src" PYTHONDONTWRITEBYTECODE=1 exec "$here/../.cache/conformance/bin/python" "$here/$program.py" "$@"
+  ;;
+program)
+  program=$2
+  shift 2
+  ;;
+esac
+PYTHONPATH="$here/../src" PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1 exec "$here/../.cache/conformance/bin/python" "$program" "$@"

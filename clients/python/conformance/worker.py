@@ -1,77 +1,131 @@
 """The worker that the runner controls in the group cases. See "The worker" in clients/CONFORMANCE.md."""
 
 import asyncio
+import logging
+import os
 import sys
+import time
 import traceback
 import uuid
-from collections import defaultdict
-from typing import Any
+from contextlib import suppress
+from typing import Any, NoReturn
 
-from synod_client import GroupRecord, NewRecord, SynodClient, SynodProblem
+from synod_client import GroupRecord, NewRecord, PermanentFailure, SynodClient, SynodProblem
 
 
 def say(line: str) -> None:
     print(line, flush=True)
 
 
+class SayWarnings(logging.Handler):
+    def emit(self, record: logging.LogRecord) -> None:
+        say(f"warning {record.getMessage()}")
+
+
+class BoomError(Exception):
+    pass
+
+
+def throw(kind: str | None) -> NoReturn:
+    match kind:
+        case "permanent":
+            raise PermanentFailure("boom")
+        case "cause":
+            raise RuntimeError(f"outer {'x' * 300}") from OSError("boom")
+        case "several":
+            raise ExceptionGroup("two errors", [RuntimeError("boom"), RuntimeError("bang")])
+        case "empty":
+            raise BoomError
+        case "odd":
+            raise BaseException({"what": "boom"})
+        case "null":
+            nothing: Any = None
+            nothing.boom()
+    raise RuntimeError("boom")
+
+
+def id_of(record: GroupRecord) -> str:
+    return f"{record.partition}@{record.offset}"
+
+
 class Worker:
     def __init__(self, client: SynodClient) -> None:
         self._client = client
         self._stop = asyncio.Event()
-        self._commands: defaultdict[str, asyncio.Queue[str]] = defaultdict(asyncio.Queue)
+        self._commands: dict[str, asyncio.Queue[list[str]]] = {}
+        """Those of the latest handler of each record."""
+        self._tasks: list[asyncio.Task[None]] = []
 
-    async def read_commands(self) -> None:
+    async def run(self, topic: str, mode: str, style: str, member: str | None = None) -> None:
+        self._tasks.append(asyncio.create_task(self._read_commands()))
+        client = self._client
+        options: dict[str, Any] = {"group": "g", "mode": mode, "member": member, "start": os.getenv("FROM")}
+        options |= {"stop": self._stop, "stop_timeout": seconds_of(os.getenv("STOP_MS"))}
+        concurrency = int(os.getenv("CONCURRENCY", "4"))
+        if style == "work":
+            await client.work(topic, self._handle, concurrency=concurrency, **options)
+        elif style == "work-batch":
+            await client.work_batch(topic, self._handle, concurrency=concurrency, limit=5, wait=1, **options)
+        elif style == "loop":
+            async for record in client.consume(topic, **options):
+                await self._handle(record)
+        elif style == "loop-batch":
+            async for batch in client.consume_batches(topic, limit=5, wait=1, **options):
+                await self._handle(batch)
+        else:
+            async for record in client.consume(topic, ack="manual", **options):
+                self._tasks.append(asyncio.create_task(self._handle(record)))
+
+    async def _read_commands(self) -> None:
         reader = asyncio.StreamReader()
         await asyncio.get_running_loop().connect_read_pipe(
             lambda: asyncio.StreamReaderProtocol(reader), sys.stdin
         )
         async for line in reader:
-            match line.decode().split():
-                case ["stop"]:
-                    self._stop.set()
-                case [command, record_id]:
-                    self._commands[record_id].put_nowait(command)
+            words = line.decode().split()
+            if words == ["stop"]:
+                self._stop.set()
+            elif words[1] in self._commands:
+                self._commands[words[1]].put_nowait(words)
 
-    async def run(self, topic: str, mode: str, style: str, member: str | None = None) -> None:
-        options: dict[str, Any] = {"group": "g", "mode": mode, "member": member, "stop": self._stop}
-        if style == "work":
-            await self._client.work(topic, self._handle, concurrency=4, **options)
-        elif style == "loop":
-            async for record in self._client.consume(topic, **options):
-                await self._handle(record)
+    async def _handle(self, given: GroupRecord | list[GroupRecord]) -> None:
+        records = {id_of(each): each for each in (given if isinstance(given, list) else [given])}
+        commands: asyncio.Queue[list[str]] = asyncio.Queue()
+        for record_id, record in records.items():
+            self._commands[record_id] = commands
+            self._tasks.append(asyncio.create_task(report_loss(record)))
+        block(os.getenv("BLOCK_MS"))
+        if isinstance(given, list):
+            say(f"batch {' '.join(f'{id_of(each)}:{each.attempt}' for each in given)}")
         else:
-            handlers = set()
-            async for record in self._client.consume(topic, ack="manual", **options):
-                handlers.add(asyncio.create_task(self._handle(record)))
-
-    async def _handle(self, record: GroupRecord) -> None:
-        record_id = f"{record.partition}@{record.offset}"
-        watcher = asyncio.create_task(report_loss(record, record_id))
-        say(f"start {record_id} {record.attempt}")
-        obeying = asyncio.create_task(self._obey(record, record_id))
-        try:
-            await asyncio.shield(obeying)
-        except asyncio.CancelledError:
+            say(f"start {id_of(given)} {given.attempt}")
+        while True:
             # The cases need a handler that outlives its lease.
-            await obeying
-        finally:
-            watcher.cancel()
+            with suppress(asyncio.CancelledError):
+                command, record_id, *rest = await commands.get()
+                if command == "return":
+                    return
+                await self._obey(command, records[record_id], *rest)
+                if command not in ("block", "produce") and not isinstance(given, list):
+                    return
 
-    async def _obey(self, record: GroupRecord, record_id: str) -> None:
-        while (command := await self._commands[record_id].get()) == "produce":
-            say(f"output {record_id} {await self._produce(record, record_id)}")
+    async def _obey(self, command: str, record: GroupRecord, argument: str | None = None) -> None:
         match command:
             case "throw":
-                raise RuntimeError("boom")
+                throw(argument)
+            case "block":
+                block(argument)
+            case "produce":
+                say(f"output {id_of(record)} {await self._produce(record)}")
             case "done":
                 record.done()
-            case "fail":
-                record.fail(delay=0, reason="boom")
             case "release":
-                record.release()
+                record.release(delay=seconds_of(argument))
+            case _:
+                record.fail(reason="boom", delay=seconds_of(argument) or 0, park=command == "park")
 
-    async def _produce(self, record: GroupRecord, key: str) -> str:
-        output = NewRecord.text(str(uuid.uuid4()), key=key)
+    async def _produce(self, record: GroupRecord) -> str:
+        output = NewRecord.text(str(uuid.uuid4()), key=id_of(record))
         try:
             [receipt] = await self._client.produce(f"{record.topic}-out", [output], from_record=record)
         except Exception:
@@ -80,23 +134,30 @@ class Worker:
         return "duplicate" if receipt.duplicate else "stored"
 
 
-async def report_loss(record: GroupRecord, record_id: str) -> None:
+def seconds_of(ms: str | None) -> float | None:
+    return None if ms is None else float(ms) / 1_000
+
+
+def block(ms: str | None) -> None:
+    time.sleep(seconds_of(ms) or 0)
+
+
+async def report_loss(record: GroupRecord) -> None:
     await record.lost.wait()
-    say(f"lost {record_id}")
+    say(f"lost {id_of(record)}")
 
 
 async def main(urls: str, *arguments: str) -> None:
-    client = SynodClient(urls.split(","))
-    worker = Worker(client)
-    reading = asyncio.create_task(worker.read_commands())
+    logging.getLogger("synod_client").addHandler(SayWarnings())
     try:
-        async with client:
-            await worker.run(*arguments)
+        async with SynodClient(urls.split(",")) as client:
+            await Worker(client).run(*arguments)
         say("end")
     except Exception as error:
         traceback.print_exc()
         say(f"end {error.code if isinstance(error, SynodProblem) else 'error'}")
-    reading.cancel()
+    # asyncio.run would wait for the handlers that ignore their cancellation.
+    os._exit(0)
 
 
 asyncio.run(main(*sys.argv[1:]))

@@ -31,9 +31,15 @@ def text_record(offset: int, text: str, timestamp: str = "2026-01-31T12:00:00Z")
     return frame({"type": "records", "records": [record], "cursor": f"after {offset}"}) + text.encode()
 
 
-def group_records(values: list[str], **members: Any) -> bytes:
+def group_records(values: list[str], attempt: int = 1, **members: Any) -> bytes:
     """A frame with the first records of partition 0. Each value is a JSON text."""
-    common = {"topic": "t", "partition": 0, "timestamp": "2026-01-31T12:00:00Z", "form": "json"}
+    common = {
+        "topic": "t",
+        "partition": 0,
+        "timestamp": "2026-01-31T12:00:00Z",
+        "form": "json",
+        "attempt": attempt,
+    }
     records = [{**common, "offset": offset, "size": len(value)} for offset, value in enumerate(values)]
     return frame({"type": "records", "records": records, "source": "s", **members}) + "".join(values).encode()
 

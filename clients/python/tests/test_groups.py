@@ -1,34 +1,45 @@
-"""How loops and workers end, and what cancellation does to their records."""
+"""How loops and workers end, and what cancellation, threads and blocking code do to their records."""
 
 import asyncio
 import json
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 from unittest import IsolatedAsyncioTestCase
-from unittest.mock import patch
+from unittest.mock import Mock, patch
 
 from fake_broker import broker, frame, group_records
 from websockets.asyncio.server import ServerConnection
 from websockets.exceptions import ConnectionClosed
 
 from synod_client import GroupRecord, SynodClient, SynodProblem
+from synod_client.connection import Connection
 
 
 class GroupsTest(IsolatedAsyncioTestCase):
     async def asyncSetUp(self) -> None:
         self.values = ["1"]
         self.confirms_end = True
+        self.mode = "queue"
         self.received: list[dict[str, Any]] = []
         self.started = asyncio.Event()
-        url = await self.enterAsyncContext(broker(self.session))
-        self.client = await self.enterAsyncContext(SynodClient(url))
+        self.url = await self.enterAsyncContext(broker(self.session))
+        self.client = await self.enterAsyncContext(SynodClient(self.url))
         # A test that hangs fails instead.
         self.addCleanup(asyncio.get_running_loop().call_later(30, cancel_all).cancel)
 
     async def session(self, socket: ServerConnection) -> None:
         self.socket = socket
-        await socket.send(frame({"type": "subscribed", "mode": "queue", "leaseMs": 30_000}))
-        await socket.send(group_records(self.values, delivery="D", leaseMs=30_000))
+        await socket.send(frame({"type": "subscribed", "mode": self.mode, "leaseMs": 30_000}))
+        if self.mode == "queue":
+            await socket.send(group_records(self.values, delivery="D", leaseMs=30_000))
+        else:
+            assignment = {"partition": 0, "fence": 1, "source": "s", "nextOffset": 0, "attempt": 1}
+            await socket.send(frame({"type": "assigned", "partitions": [assignment]}))
+            await socket.send(group_records(self.values, fence=1))
         with suppress(ConnectionClosed):
             async for message in socket:
                 self.received.append(json.loads(message[4:]))
@@ -58,7 +69,9 @@ class GroupsTest(IsolatedAsyncioTestCase):
                 async for _record in records:
                     raise KeyError
             await self.socket.wait_closed()
-        self.assertEqual((self.sent("done"), self.sent("rest")), ([], []))
+        self.assertEqual(
+            (self.sent("done"), [failed["delayMs"] for [failed] in self.sent("failed")]), ([], [0, 0])
+        )
         self.assertEqual(self.sent("type").count("unsubscribe"), 2)
 
     async def test_a_cancelled_worker_leaves_without_acking_its_handlers(self) -> None:
@@ -67,7 +80,9 @@ class GroupsTest(IsolatedAsyncioTestCase):
         worker.cancel()
         await asyncio.wait([worker])
         self.assertTrue(worker.cancelled())
-        self.assertEqual((self.sent("done"), self.sent("rest")), ([], ["released"]))
+        self.assertEqual(
+            (self.sent("done"), self.sent("released"), self.sent("delayMs")), ([], [["0@0"]], [0])
+        )
 
     async def test_a_final_error_cancels_the_handlers(self) -> None:
         worker = asyncio.create_task(self.client.work("t", self.return_when_cancelled, group="g"))
@@ -93,7 +108,96 @@ class GroupsTest(IsolatedAsyncioTestCase):
     async def test_a_plain_function_stops_the_worker_and_fails_no_record(self) -> None:
         with self.assertRaisesRegex(TypeError, "async def"):
             await self.client.work("t", repr, group="g")  # type: ignore[arg-type]
-        self.assertNotIn("ack", self.sent("type"))
+        self.assertEqual((self.sent("done"), self.sent("failed")), ([], []))
+
+    async def test_an_exit_fails_its_record_and_lets_the_others_finish(self) -> None:
+        self.values = ["1", "2"]
+
+        async def handle(record: GroupRecord) -> None:
+            if record.value == 2:
+                self.started.set()
+                sys.exit(3)
+            await self.started.wait()
+
+        with self.assertLogs("synod_client"), self.assertRaises(SystemExit):
+            await self.client.work("t", handle, group="g", concurrency=2)
+        self.assertEqual(self.sent("failed"), [[{"record": "0@1", "reason": "SystemExit: 3"}]])
+        self.assertEqual(self.sent("done"), [["0@0"]])
+
+    async def test_returns_at_the_deadline_although_a_handler_swallows_its_cancellation(self) -> None:
+        stop, may_end = asyncio.Event(), asyncio.Event()
+        self.addCleanup(may_end.set)
+
+        async def handle(record: GroupRecord) -> None:
+            stop.set()
+            await self.return_when_cancelled(record)
+            await may_end.wait()
+
+        with self.assertLogs("synod_client"), patch("synod_client.groups.worker._CLEANUP_TIMEOUT", 0):
+            await self.client.work("t", handle, group="g", stop=stop, stop_timeout=0)
+        self.assertEqual(self.sent("released"), [["0@0"]])
+
+    async def test_a_failure_in_an_ordered_batch_does_not_cancel_its_handler(self) -> None:
+        self.mode, self.values = "ordered", ["1", "2"]
+        stop = asyncio.Event()
+        seen = []
+
+        async def handle(records: list[GroupRecord]) -> None:
+            stop.set()
+            records[0].fail()
+            await asyncio.sleep(0)
+            seen.append(records[1].lost.is_set())
+
+        await self.client.work_batch("t", handle, group="g", limit=2, stop=stop)
+        self.assertEqual((seen, self.sent("positions")), ([True], []))
+
+    async def test_an_ordered_batch_ends_before_an_undecodable_record(self) -> None:
+        self.mode, self.values = "ordered", ["1", "1" * 5_000, "3"]
+        stop = asyncio.Event()
+        with self.assertLogs("synod_client"):
+            async for records in self.client.consume_batches("t", group="g", limit=3, stop=stop):
+                self.assertEqual([record.value for record in records], [1])
+                stop.set()
+        self.assertEqual([failed["record"] for [failed] in self.sent("failed")], ["0@1"])
+
+    async def test_handlers_that_wake_up_together_and_block_do_not_starve_the_extensions(self) -> None:
+        self.values = ["1"] * 8
+        stop, all_started = asyncio.Event(), asyncio.Barrier(8)
+        send_now = self.enterContext(
+            patch.object(Connection, "send_now", autospec=True, side_effect=Connection.send_now)
+        )
+        blocked = 0.0
+        clock = Mock(monotonic=lambda: time.monotonic() + blocked)
+        for module in ("consumer", "link"):
+            self.enterContext(patch(f"synod_client.groups.{module}.time", clock))
+        extension_counts = []
+
+        async def handle(_: GroupRecord) -> None:
+            nonlocal blocked
+            await all_started.wait()
+            extension_counts.append(sum("extend" in call.args[1] for call in send_now.call_args_list))
+            blocked += 4
+            stop.set()
+            await asyncio.sleep(0)
+
+        await self.client.work("t", handle, group="g", concurrency=8, stop=stop)
+        self.assertGreaterEqual(extension_counts[-1], 2)
+
+    async def test_connects_while_all_threads_are_busy_and_takes_an_outcome_from_a_thread(self) -> None:
+        asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
+        stop, may_end = asyncio.Event(), threading.Event()
+        self.addCleanup(may_end.set)
+        busy = asyncio.create_task(asyncio.to_thread(may_end.wait))
+
+        async def handle(record: GroupRecord) -> None:
+            stop.set()
+            may_end.set()
+            await asyncio.to_thread(record.release, delay=2)
+
+        async with SynodClient(self.url.replace("127.0.0.1", "localhost")) as client:
+            await client.work("t", handle, group="g", stop=stop)
+        await busy
+        self.assertEqual((self.sent("done"), self.sent("delayMs")), ([], [2_000]))
 
     async def test_warns_if_the_last_acks_are_not_confirmed(self) -> None:
         self.confirms_end = False

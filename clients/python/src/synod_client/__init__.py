@@ -1,6 +1,8 @@
 """Client of Synod, a replicated, durable message log."""
 
+from .access import Token
 from .client import SynodClient
+from .groups.failure import PermanentFailure
 from .groups.link import GroupMode
 from .groups.loop import GroupSubscription
 from .groups.record import GroupRecord
@@ -21,10 +23,12 @@ __all__ = [
     "NewRecord",
     "NoAnswer",
     "Page",
+    "PermanentFailure",
     "Receipt",
     "Record",
     "Subscription",
     "SynodClient",
     "SynodError",
     "SynodProblem",
+    "Token",
 ]

@@ -1,19 +1,28 @@
-"""The credentials and the trusted CA, shared by all calls and sockets of a client."""
+"""The credentials and the certificates, shared by all calls and sockets of a client."""
 
 import asyncio
 import inspect
 import re
 import ssl
 from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from datetime import datetime
 from os import PathLike
 from typing import TypeVar
 
 from .problem import NoAnswer, SynodProblem
 
 TokenFunction = Callable[[], str | Awaitable[str]]
+File = str | PathLike[str]
 Result = TypeVar("Result")
 
 _TOKEN_TIMEOUT = 10.0
+
+
+@dataclass(frozen=True, slots=True)
+class Token:
+    token: str = field(repr=False)
+    expires_at: datetime
 
 
 class Access:
@@ -21,16 +30,17 @@ class Access:
         self,
         key: str | None = None,
         token: TokenFunction | None = None,
-        ca_file: str | PathLike[str] | None = None,
+        ca_file: File | None = None,
+        cert_file: File | None = None,
+        key_file: File | None = None,
     ) -> None:
         if key is not None and token is not None:
             raise ValueError("Pass either `key` or `token`, not both.")
         if token is not None and not callable(token):
             raise TypeError("`token` must be a function. Pass a fixed token as `key`.")
-        self.tls = None if ca_file is None else ssl.create_default_context(cafile=ca_file)
-        if self.tls is not None:
-            # Before Python 3.13, an intermediate CA without its root would validate no broker.
-            self.tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        if (cert_file is None) != (key_file is None):
+            raise ValueError("Pass `cert_file` and `key_file` together.")
+        self.tls = None if ca_file is None and cert_file is None else _tls_of(ca_file, cert_file, key_file)
         self._current = None if key is None else _checked(key)
         self._ask = token
         self._asking = asyncio.Lock()
@@ -71,6 +81,21 @@ class Access:
 
 def headers_of(credential: str | None) -> dict[str, str]:
     return {} if credential is None else {"authorization": f"Bearer {credential}"}
+
+
+def _tls_of(ca_file: File | None, cert_file: File | None, key_file: File | None) -> ssl.SSLContext:
+    tls = ssl.create_default_context(cafile=ca_file)
+    # Before Python 3.13, an intermediate CA without its root would validate no broker.
+    tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+    if cert_file is not None:
+        try:
+            tls.load_cert_chain(cert_file, key_file)
+        except OSError as cause:
+            # OpenSSL names neither file.
+            raise ValueError(
+                f"{cert_file} and {key_file} must hold a certificate and its private key in PEM format: {cause}"
+            ) from cause
+    return tls
 
 
 def _checked(credential: object) -> str:

@@ -2,21 +2,23 @@
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Mapping, Sequence
-from os import PathLike
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from datetime import datetime
+from functools import partial
 from types import TracebackType
 from typing import Any, Literal, Self
 
 import httpx
 
-from .access import Access, TokenFunction
+from .access import Access, File, Token, TokenFunction
 from .brokers import Brokers, Query, topic_path, wait_of
 from .feed import Feed, Start
 from .groups.consumer import Consumer
 from .groups.link import GroupMode, Membership
 from .groups.loop import GroupSubscription
+from .groups.mode import Intake
 from .groups.record import GroupRecord
-from .groups.worker import Handler, work
+from .groups.worker import Worker
 from .ingest import Ingest, IngestResult, Source
 from .problem import NoAnswer, SynodError
 from .produce import Payload, Produce
@@ -46,15 +48,18 @@ class SynodClient:
         *,
         key: str | None = None,
         token: TokenFunction | None = None,
-        ca_file: str | PathLike[str] | None = None,
+        ca_file: File | None = None,
+        cert_file: File | None = None,
+        key_file: File | None = None,
         try_timeout: float = _TRY_TIMEOUT,
     ) -> None:
         """
         `key`: a key, or a token that is not renewed. `token`: a function that returns a token; make it async if it waits.
         It is called before the first request, when an open connection is about to expire, and after `token-expired`.
-        `ca_file`: the certificate of a private CA (PEM), which replaces the public CAs. `try_timeout`: seconds per attempt.
+        `ca_file`: the certificate of a private CA (PEM), which replaces the public CAs. `cert_file`, `key_file`: a client
+        certificate, followed by its intermediate CAs, and its private key (PEM). `try_timeout`: seconds per attempt.
         """
-        access = Access(key, token, ca_file)
+        access = Access(key, token, ca_file, cert_file, key_file)
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None), verify=access.tls or True)
         self._brokers = Brokers(urls, self._http, try_timeout, access)
@@ -275,20 +280,47 @@ class SynodClient:
         member: str | None = None,
         ack: Literal["auto", "manual"] = "auto",
         stop: asyncio.Event | None = None,
-    ) -> GroupSubscription:
+        stop_timeout: float | None = None,
+    ) -> GroupSubscription[GroupRecord]:
         """
         Shares the records with the other consumers of `group`: see GroupSubscription. The group is created on first
         use, at `start` (default: earliest). `mode` defaults to that of the group, or 'ordered' for a new one.
-        `member`: in ordered mode, a process that restarts under this name within a lease keeps its partitions.
-        `stop`: once it is set, the loop ends after the current record.
+        `member`: in ordered mode, a process that restarts under this name after a crash keeps its partitions. In a queue,
+        it is only a label.
+        `stop`: once it is set, the records in progress are finished and acknowledged, and the loop ends.
+        `stop_timeout`: how many seconds they may take (default: no limit). Then they are aborted and released.
         """
-        membership = Membership(topic, group, mode, start, member)
-        return GroupSubscription(lambda: Consumer(self._brokers, membership, stop, self._consumers), ack)
+        if ack not in ("auto", "manual"):
+            raise ValueError(f"`ack` must be 'auto' or 'manual', not {ack!r}.")
+        intake = Intake(is_manual=ack == "manual", stop_timeout=stop_timeout)
+        join = partial(self._join, Membership(topic, group, mode, start, member), intake, stop)
+        return GroupSubscription(join, lambda job: job.records[0])
+
+    def consume_batches(
+        self,
+        topic: str,
+        *,
+        group: str,
+        mode: GroupMode | None = None,
+        start: str | None = None,
+        member: str | None = None,
+        limit: int = 100,
+        wait: float = 0.1,
+        stop: asyncio.Event | None = None,
+        stop_timeout: float | None = None,
+    ) -> GroupSubscription[list[GroupRecord]]:
+        """
+        Like `consume`, but yields up to `limit` records (at most 1,000), or those that arrived within `wait` seconds (at
+        most 60). In ordered mode, they are consecutive records of one partition.
+        """
+        intake = Intake(limit=limit, wait=wait, stop_timeout=stop_timeout)
+        join = partial(self._join, Membership(topic, group, mode, start, member), intake, stop)
+        return GroupSubscription(join, lambda job: job.records)
 
     async def work(
         self,
         topic: str,
-        handler: Handler,
+        handler: Callable[[GroupRecord], Awaitable[object]],
         *,
         group: str,
         mode: GroupMode | None = None,
@@ -296,19 +328,73 @@ class SynodClient:
         member: str | None = None,
         concurrency: int = 1,
         stop: asyncio.Event | None = None,
+        stop_timeout: float | None = None,
     ) -> None:
         """
         Like `consume`, but runs `concurrency` handlers at once (up to 1,000; in ordered mode, one per partition). A
-        record is done when its handler returns, and has failed when it raises. A handler that loses its lease is
-        cancelled. `stop` lets the running handlers finish; cancelling this call cancels them.
+        record is done when its handler returns, and has failed when it raises. A handler is cancelled when its lease is
+        lost, at the group's time limit, after `stop_timeout`, and when this call is cancelled.
         """
-        membership = Membership(topic, group, mode, start, member)
-        await work(Consumer(self._brokers, membership, stop, self._consumers, concurrency), handler)
+        intake = Intake(concurrency, stop_timeout=stop_timeout)
+        consumer = self._join(Membership(topic, group, mode, start, member), intake, stop)
+        await Worker(consumer, lambda job: handler(job.records[0])).run()
+
+    async def work_batch(
+        self,
+        topic: str,
+        handler: Callable[[list[GroupRecord]], Awaitable[object]],
+        *,
+        group: str,
+        mode: GroupMode | None = None,
+        start: str | None = None,
+        member: str | None = None,
+        limit: int = 100,
+        wait: float = 0.1,
+        concurrency: int = 1,
+        stop: asyncio.Event | None = None,
+        stop_timeout: float | None = None,
+    ) -> None:
+        """
+        Like `work`, with the batches of `consume_batches`. The handler's return or error counts for all records, except
+        those on which it has called `done`, `fail` or `release`.
+        """
+        intake = Intake(concurrency, limit, wait, stop_timeout=stop_timeout)
+        consumer = self._join(Membership(topic, group, mode, start, member), intake, stop)
+        await Worker(consumer, lambda job: handler(job.records)).run()
+
+    async def create_token(
+        self,
+        *,
+        grants: Sequence[str] | None = None,
+        subject: str | None = None,
+        expires_in: float | None = None,
+        timeout: float = CALL_TIMEOUT,
+        tries_max: int | None = None,
+    ) -> Token:
+        """
+        Creates a short-lived token from the client's key. `grants`: a subset of the key's grants, such as 'read:orders'
+        (default: all of them). `subject` names the token's user in the audit log. `expires_in`: seconds (default: an hour).
+        """
+        expires_in_ms = None if expires_in is None else round(expires_in * 1_000)
+        wanted = {"grants": grants, "subject": subject, "expiresInMs": expires_in_ms}
+        answer = await self._brokers.request(
+            "POST",
+            "/v1/tokens",
+            headers={"content-type": "application/json"},
+            content=json.dumps(without_none(wanted)).encode(),
+            timeout=timeout,
+            tries_max=tries_max,
+        )
+        created = answer.json()
+        return Token(created["token"], datetime.fromisoformat(created["expiresAt"]))
 
     async def get(self, path: str, *, timeout: float | None = None) -> Any:
         """Sends any other read-only request. The default `timeout` is 30 s plus the `wait` in the path."""
         timeout = CALL_TIMEOUT + wait_of(path) if timeout is None else timeout
         return (await self._brokers.request("GET", path, timeout=timeout)).json()
+
+    def _join(self, membership: Membership, intake: Intake, stop: asyncio.Event | None) -> Consumer:
+        return Consumer(self._brokers, membership, intake, stop, self._consumers)
 
 
 def _read_headers(read_after: Sequence[Receipt]) -> dict[str, str]:

@@ -1,12 +1,19 @@
 """The WebSocket of a session, and the errors that end it."""
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
+from functools import partial
+from socket import SOCK_STREAM, getaddrinfo
 from typing import Any, Self
+from urllib.parse import urlsplit
+from urllib.request import getproxies, proxy_bypass
 
 from websockets.asyncio.client import ClientConnection, connect
+from websockets.asyncio.server import broadcast
 from websockets.exceptions import ConnectionClosed, InvalidHandshake, InvalidStatus, WebSocketException
+from websockets.typing import Subprotocol
 
 from .access import Access, headers_of
 from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
@@ -20,6 +27,9 @@ _RENEWAL_ID = "renewal"
 _OPEN_TIMEOUT = 5.0
 _PING_INTERVAL = 20.0
 _MESSAGE_BYTES_MAX = 64 * 1024 * 1024
+
+_resolver = ThreadPoolExecutor(thread_name_prefix="synod-resolver")
+"""asyncio resolves names in the threads of `asyncio.to_thread`. Busy handlers would keep a worker from reconnecting."""
 
 
 class Connection:
@@ -37,6 +47,13 @@ class Connection:
             return cls(await _open_socket(url, access, credential), access, credential)
 
         return await access.authorized(open_with)
+
+    def send_now(self, frame: Mapping[str, Any]) -> None:
+        """
+        Writes the frame without a turn of the event loop, which blocking code could delay. There is no backpressure, so it
+        suits only frames that answer the broker or a timer. `receive` reports a closed connection.
+        """
+        broadcast([self.socket], encode_frame(frame))
 
     async def receive(self) -> RecordsFrame | OtherFrame:
         """Returns the next frame, or raises if it ends the session. Call it within `session_errors`."""
@@ -65,10 +82,7 @@ class Connection:
         self._access.expire(self._credential)
         try:
             self._credential = await self._access.credential()
-            with suppress(ConnectionClosed):
-                await self.socket.send(
-                    encode_frame({"type": "auth", "id": _RENEWAL_ID, "token": self._credential})
-                )
+            self.send_now({"type": "auth", "id": _RENEWAL_ID, "token": self._credential})
         except NoAnswer as error:
             _warn_of_renewal(error)
 
@@ -87,19 +101,25 @@ class _ConnectWithoutRedirects(connect):
 async def _open_socket(url: str, access: Access, credential: str | None) -> ClientConnection:
     """Raises SynodProblem if the handshake is rejected, and NoAnswer if there is no response."""
     tls: dict[str, Any] = {"ssl": access.tls} if access.tls is not None and url.startswith("https") else {}
+    open_at = partial(
+        _ConnectWithoutRedirects,
+        url.replace("http", "ws", 1) + "/v1/ws",
+        subprotocols=[Subprotocol(SUBPROTOCOL)],
+        open_timeout=_OPEN_TIMEOUT,
+        ping_interval=_PING_INTERVAL,
+        ping_timeout=_PING_INTERVAL,
+        close_timeout=1,
+        max_size=_MESSAGE_BYTES_MAX,
+        compression=None,
+        additional_headers=headers_of(credential),
+        **tls,
+    )
     try:
-        return await (connect if credential is None else _ConnectWithoutRedirects)(
-            url.replace("http", "ws", 1) + "/v1/ws",
-            subprotocols=[SUBPROTOCOL],  # type: ignore[list-item]
-            open_timeout=_OPEN_TIMEOUT,
-            ping_interval=_PING_INTERVAL,
-            ping_timeout=_PING_INTERVAL,
-            close_timeout=1,
-            max_size=_MESSAGE_BYTES_MAX,
-            compression=None,
-            additional_headers=headers_of(credential),
-            **tls,
-        )
+        *others, last = await _addresses_of(url)
+        for address in others:
+            with suppress(OSError):
+                return await open_at(**address)
+        return await open_at(**last)
     except InvalidStatus as refusal:
         raise problem_of(refusal.response.status_code, bytes(refusal.response.body or b""), url) from refusal
     except (OSError, InvalidHandshake, WebSocketException, TimeoutError) as cause:
@@ -107,6 +127,18 @@ async def _open_socket(url: str, access: Access, credential: str | None) -> Clie
     except Exception as cause:
         # Not transient: for example, a proxy that needs a missing library.
         raise SynodError(f"{url} cannot be reached: {cause!r}") from cause
+
+
+async def _addresses_of(url: str) -> list[dict[str, Any]]:
+    """The arguments that make `connect` use each address of the host. A proxy resolves the name itself."""
+    parts = urlsplit(url)
+    if getproxies().keys() - {"no"} and not proxy_bypass(parts.netloc):
+        return [{}]
+    resolve = partial(getaddrinfo, parts.hostname, None, type=SOCK_STREAM)
+    async with asyncio.timeout(_OPEN_TIMEOUT):
+        found = await asyncio.get_running_loop().run_in_executor(_resolver, resolve)
+    # Only its name tells the interface of a link-local IPv6 address.
+    return [{} if any(address[3:]) else {"host": address[0]} for *_, address in found]
 
 
 @contextmanager

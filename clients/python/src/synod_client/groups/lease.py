@@ -1,32 +1,45 @@
-"""One attempt at one record."""
+"""One attempt at one record, and its possible outcomes."""
 
 import asyncio
+import math
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from ..frames import FrameRecord, RecordsFrame
+from ..records import without_none
+from .failure import REASON_BYTES_MAX, cut, reason_for
 
-Outcome = Literal["done", "released"] | Mapping[str, Any]
-"""A mapping is a failure, with the fields of its ack."""
+_DELAY_MAX = 12 * 60 * 60
 
 
 @dataclass(frozen=True, slots=True)
-class Received:
-    """A record that has arrived, before it is handed to the application."""
-
-    record: FrameRecord
-    partition: int
-    offset: int
-    source: str
-    fence: int | None
+class Outcome:
+    type: Literal["done", "failed", "released"]
+    members: Mapping[str, Any] = field(default_factory=dict)
+    """The fields of its ack. They stay within the broker's bounds, because an invalid ack would end the subscription."""
 
 
-def received_of(frame: RecordsFrame) -> list[Received]:
-    source, fence = frame.members["source"], frame.members.get("fence")
-    return [
-        Received(each, each.head["partition"], each.head["offset"], source, fence) for each in frame.records
-    ]
+def failed(reason: object = None, delay: float | None = None, park: bool = False) -> Outcome:
+    if reason is not None:
+        reason = (
+            reason_for(reason) if isinstance(reason, BaseException) else cut(str(reason), REASON_BYTES_MAX)
+        )
+    members = {"park": True} if park else {"delayMs": _delay_ms(delay)}
+    return Outcome("failed", without_none({**members, "reason": reason}))
+
+
+def released(delay: float | None = None) -> Outcome:
+    return Outcome("released", without_none({"delayMs": _delay_ms(delay)}))
+
+
+def _delay_ms(delay: float | None) -> int | None:
+    return None if delay is None else math.ceil(min(max(0, delay), _DELAY_MAX) * 1_000)
+
+
+DONE = Outcome("done")
+GIVEN_BACK = released(0)
+"""For records that the library gives back by itself."""
 
 
 @dataclass(slots=True)
@@ -36,39 +49,58 @@ class Output:
 
 
 class Lease:
-    def __init__(self, received: Received, report: Callable[["Lease", Outcome], None]) -> None:
-        self.received = received
-        self.id = f"{received.partition}@{received.offset}"
+    """Exists from the arrival of its record on."""
+
+    def __init__(self, record: FrameRecord, frame: RecordsFrame, now: float) -> None:
+        self.record = record
+        self.partition: int = record.head["partition"]
+        self.offset: int = record.head["offset"]
+        self.attempt: int = record.head.get("attempt", 1)
+        self.source: str = frame.members["source"]
+        self.fence: int | None = frame.members.get("fence")
+        self.delivery: str = frame.members.get("delivery", "")
+        """In a queue: the token that acks name."""
+        self.id = f"{self.partition}@{self.offset}"
+        self.received_at = now
         self.outputs: dict[str, Output] = {}
         """The produces from this record, by topic."""
-        self.is_settled = False
+        self.outcome: Outcome | None = None
+        self.has_begun = False
+        self.is_behind = False
+        """In ordered mode: an earlier record of the partition is not done."""
         self.lost = asyncio.Event()
-        self.after_settle: Callable[[Lease], None] | None = None
-        self.on_lost: Callable[[str], object] | None = None
-        self._report = report
+        self.on_abort: Callable[[str], None] | None = None
 
-    def settle(self, outcome: Outcome) -> None:
-        if self.is_settled:
-            return
-        # The output could still fail, or be overtaken by that of the next record.
-        if outcome == "done" and any(output.state == "running" for output in self.outputs.values()):
+    @property
+    def is_aborted(self) -> bool:
+        return self.lost.is_set()
+
+    @property
+    def is_running(self) -> bool:
+        """The application has the record, and may still be working on it."""
+        return self.has_begun and self.outcome is None and not self.is_aborted
+
+    def settle(self, outcome: Outcome) -> bool:
+        """Returns whether the outcome counts. After an abort only `done` does, because the record is no longer ours to fail."""
+        if self.outcome is not None or (self.is_aborted and outcome is not DONE):
+            return False
+        if outcome is DONE:
+            self.check_outputs()
+        self.outcome = outcome
+        return True
+
+    def check_outputs(self) -> None:
+        """A running output could still fail, or be overtaken by that of the next record."""
+        if any(output.state == "running" for output in self.outputs.values()):
             raise RuntimeError(
                 f"The output of record {self.id} is not stored yet. Await `produce` before the record is done."
             )
-        self.is_settled = True
-        if outcome == "done" or not self.lost.is_set():
-            self._report(self, outcome)
-        if self.after_settle is not None:
-            self.after_settle(self)
 
-    def complete(self) -> None:
-        """The automatic ack. A handler that has lost its lease may have returned early, so its return proves nothing."""
-        if not self.lost.is_set():
-            self.settle("done")
-
-    def lose(self, why: str) -> None:
-        if self.is_settled or self.lost.is_set():
-            return
+    def abort(self, why: str) -> None:
         self.lost.set()
-        if self.on_lost is not None:
-            self.on_lost(why)
+        if self.on_abort is not None:
+            self.on_abort(why)
+
+
+def leases_of(frame: RecordsFrame, now: float) -> list[Lease]:
+    return [Lease(record, frame, now) for record in frame.records]

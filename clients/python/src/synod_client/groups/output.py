@@ -33,9 +33,14 @@ async def produce_once(
 
 
 def _begin(lease: Lease, topic: str, payload: object) -> Output:
-    if lease.is_settled:
+    if lease.outcome is not None:
         raise RuntimeError(
             f"Record {lease.id} is already finished. Produce its output before it is done, failed or released."
+        )
+    # The broker would drop the output of the earlier record, if that came later.
+    if lease.is_behind:
+        raise RuntimeError(
+            f"Record {lease.id} cannot have an output yet. Call `done` on the earlier records of its partition first."
         )
     # The broker would take a second output for a repeat of the first, and drop it.
     if lease.outputs.get(topic) not in (None, Output(payload, "failed")):

@@ -1,46 +1,60 @@
-"""Queue mode. Leases outlive a connection, because each ack names its delivery."""
+"""Queue mode. Leases outlive a connection, because each ack names its delivery. Only a broker can tell that one is lost."""
 
 import itertools
 import math
-from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import partial
 from typing import Any
 
 from ..frames import OtherFrame, RecordsFrame
-from .lease import Lease, Outcome, received_of
-from .mode import Send
+from .lease import DONE, GIVEN_BACK, Lease, Outcome, leases_of, released
+from .mode import Intake, Line
+from .warnings import Warnings
 
-_USABLE_LEASE = 0.95
-"""Allows for clock drift and for the time that the records were in transit."""
+_GONE = "another worker has got it, its time limit has passed, or an operator has moved it"
 
 
 @dataclass(slots=True)
 class _Delivery:
     """Records that share one lease."""
 
-    token: str
-    unsettled: set[Lease] = field(default_factory=set)
-    extend_at: float = 0
-    """Infinite while an extension awaits its reply."""
-    expires_at: float = 0
+    lease: float
+    extended_at: float
+    unsettled: dict[Lease, None] = field(default_factory=dict)
+    """In the order of their arrival."""
 
-    def renew(self, start: float, lease_ms: int) -> None:
-        self.extend_at = start + lease_ms / 1_000 / 3
-        self.expires_at = start + lease_ms / 1_000 * _USABLE_LEASE
+
+@dataclass(slots=True)
+class _Request:
+    """An outcome or an extension."""
+
+    ack: Mapping[str, Any]
+    sent_at: float
+    done: list[Lease]
 
 
 class QueueMode:
-    def __init__(self, send: Send) -> None:
-        self._send = send
-        self._ready: deque[Lease] = deque()
+    is_flushed = True
+    """All outcomes are sent again as soon as there is a subscription."""
+
+    def __init__(self, link: Line, warnings: Warnings, intake: Intake) -> None:
+        self._link = link
+        self._warnings = warnings
+        self._limit = intake.limit
+        self._ready: list[Lease] = []
         self._deliveries: dict[str, _Delivery] = {}
-        self._unconfirmed: dict[str, Mapping[str, Any]] = {}
-        """The outcomes that await their `acked`, by request id."""
-        self._extensions: dict[str, tuple[_Delivery, float]] = {}
-        """The same for extensions, each with the time of its request."""
-        self._ids = map(str, itertools.count(1))
+        """The deliveries with unsettled records, by token."""
+        self._held: dict[str, Lease] = {}
+        """The latest lease of each record, from its arrival until its handler ends."""
+        self._unconfirmed: dict[int, _Request] = {}
+        """The requests that await their `acked`, by id."""
+        self._last_id = 0
+        self._awaited_id = 0
+        """Nothing starts until the requests up to this id are confirmed."""
+
+    @property
+    def waiting_since(self) -> float | None:
+        return next((request.sent_at for request in self._unconfirmed.values()), None)
 
     def on_frame(self, frame: RecordsFrame | OtherFrame, now: float) -> None:
         match frame:
@@ -49,86 +63,137 @@ class QueueMode:
             case OtherFrame("acked", members):
                 self._confirm(members)
             case OtherFrame("subscribed"):
-                for ack in self._unconfirmed.values():
-                    self._send(ack)
-                self._extensions.clear()
-                for delivery in self._deliveries.values():
-                    self._extend(delivery, now)
+                self._unconfirmed = {
+                    key: each for key, each in self._unconfirmed.items() if "extend" not in each.ack
+                }
+                for request in self._unconfirmed.values():
+                    self._link.send(request.ack)
 
-    def on_disconnected(self, safe_until: float) -> None:
+    def on_disconnected(self, now: float) -> None:
         pass
 
+    def on_current(self, now: float) -> None:
+        for token in self._deliveries:
+            self._extend(token, now)
+        # Records that have waited may have used up much of their time limit.
+        self.release_idle(now)
+        self._awaited_id = self._last_id
+
     def tick(self, now: float) -> None:
-        for delivery in list(self._deliveries.values()):
-            if now >= delivery.expires_at:
-                for lease in list(delivery.unsettled):
-                    self._remove(delivery, lease)
-                    lease.lose("it expired before a broker extended it")
-            elif now >= delivery.extend_at:
-                self._extend(delivery, now)
+        """Does not wait for earlier replies, which a busy process may not have read yet."""
+        for token, delivery in self._deliveries.items():
+            if self._link.is_subscribed and now >= delivery.extended_at + delivery.lease / 3:
+                self._extend(token, now)
 
     def credit_for(self, idle_count: int) -> int:
         """No prefetch: a waiting record would be kept from other workers, and a crash would cost it an attempt."""
-        return idle_count
+        return 0 if self._is_in_doubt() else max(0, idle_count * self._limit - len(self._ready))
 
-    def take(self) -> Lease | None:
-        while self._ready:
-            lease = self._ready.popleft()
-            if not lease.lost.is_set():
-                return lease
-        return None
+    def take(self, due: float) -> Sequence[Lease]:
+        ready = self._ready
+        if not ready or self._is_in_doubt() or (len(ready) < self._limit and ready[0].received_at > due):
+            return []
+        leases = ready[: self._limit]
+        del ready[: self._limit]
+        return leases
 
-    def finish(self, lease: Lease) -> None:
-        pass
+    def report(self, leases: Sequence[Lease], now: float) -> None:
+        for token, group in itertools.groupby(leases, lambda lease: lease.delivery):
+            run = list(group)
+            outcome = run[0].outcome
+            assert outcome is not None
+            for lease in run:
+                self._detach(lease)
+            self._request(token, _ack_of(run, outcome), now, run if outcome is DONE else [])
 
-    def release_idle(self) -> None:
-        while self._ready:
-            self._ready.popleft().settle("released")
+    def finish(self, leases: Sequence[Lease]) -> None:
+        for lease in leases:
+            if self._held.get(lease.id) is lease:
+                del self._held[lease.id]
 
-    def is_flushed(self) -> bool:
-        """All outcomes are sent again as soon as there is a subscription."""
-        return True
+    def release_idle(self, now: float) -> None:
+        idle, self._ready = self._ready, []
+        self._settle(idle, GIVEN_BACK, now)
+        self.finish(idle)
 
     def _receive(self, frame: RecordsFrame, now: float) -> None:
-        token = frame.members["delivery"]
-        if (delivery := self._deliveries.get(token)) is None:
-            delivery = self._deliveries[token] = _Delivery(token)
-            delivery.renew(now, frame.members["leaseMs"])
-        for received in received_of(frame):
-            lease = Lease(received, partial(self._settle, delivery))
-            delivery.unsettled.add(lease)
-            self._ready.append(lease)
+        for lease in leases_of(frame, now):
+            earlier = self._held.get(lease.id)
+            if earlier is not None and earlier.outcome is not None:
+                earlier = None
+            if earlier is not None and earlier.source == lease.source and not earlier.is_aborted:
+                # A lease that expired while this process was blocked can come back to it. The work must not run twice.
+                self._detach(earlier)
+                self._attach(earlier, frame, now)
+            elif lease.attempt > 1 and self._withdraw_done(lease):
+                self._settle([lease], DONE, now)
+            elif earlier is not None:
+                self._settle([lease], released(), now)
+            else:
+                self._attach(lease, frame, now)
+                self._held[lease.id] = lease
+                self._ready.append(lease)
 
-    def _settle(self, delivery: _Delivery, lease: Lease, outcome: Outcome) -> None:
-        self._remove(delivery, lease)
-        ack: dict[str, Any] = {"type": "ack", "id": next(self._ids), "delivery": delivery.token}
-        if isinstance(outcome, str):
-            ack[outcome] = [lease.id]
-        else:
-            ack["failed"] = [{"record": lease.id, **outcome}]
-        self._unconfirmed[ack["id"]] = ack
-        self._send(ack)
+    def _withdraw_done(self, lease: Lease) -> bool:
+        """Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused."""
+        for request in self._unconfirmed.values():
+            for done in request.done:
+                if (done.id, done.source) == (lease.id, lease.source):
+                    request.done.remove(done)
+                    return True
+        return False
 
-    def _extend(self, delivery: _Delivery, now: float) -> None:
-        request_id = next(self._ids)
-        delivery.extend_at = math.inf
-        self._extensions[request_id] = delivery, now
-        self._send({"type": "ack", "id": request_id, "delivery": delivery.token, "extend": True})
+    def _settle(self, leases: Sequence[Lease], outcome: Outcome, now: float) -> None:
+        for lease in leases:
+            lease.settle(outcome)
+        self.report(leases, now)
+
+    def _extend(self, token: str, now: float) -> None:
+        self._deliveries[token].extended_at = now
+        self._request(token, {"extend": True}, now, [])
+
+    def _request(self, token: str, members: Mapping[str, Any], now: float, done: list[Lease]) -> None:
+        self._last_id += 1
+        ack = {"type": "ack", "id": str(self._last_id), "delivery": token, **members}
+        self._unconfirmed[self._last_id] = _Request(ack, now, done)
+        self._link.send(ack)
 
     def _confirm(self, acked: Mapping[str, Any]) -> None:
-        self._unconfirmed.pop(acked["id"], None)
-        if acked["id"] not in self._extensions:
+        if (request := self._unconfirmed.pop(int(acked["id"]), None)) is None:
             return
-        delivery, sent_at = self._extensions.pop(acked["id"])
+        lost = set(acked["lost"])
+        if late := [lease.id for lease in request.done if lease.id in lost]:
+            self._warnings.late(late, _GONE)
+        if "extend" not in request.ack or (delivery := self._deliveries.get(request.ack["delivery"])) is None:
+            return
         if "leaseMs" in acked:
-            delivery.renew(sent_at, acked["leaseMs"])
-        for lease in list(delivery.unsettled):
-            if lease.id in acked["lost"]:
-                self._remove(delivery, lease)
-                lease.lose("the broker did not extend it")
+            delivery.lease = acked["leaseMs"] / 1_000
+        if gone := [lease for lease in delivery.unsettled if lease.id in lost]:
+            for lease in gone:
+                self._detach(lease)
+            self._warnings.lose(gone, _GONE)
+            self.finish([lease for lease in self._ready if lease.is_aborted])
+            self._ready = [lease for lease in self._ready if not lease.is_aborted]
 
-    def _remove(self, delivery: _Delivery, lease: Lease) -> None:
-        if lease in delivery.unsettled:
-            delivery.unsettled.remove(lease)
+    def _attach(self, lease: Lease, frame: RecordsFrame, now: float) -> None:
+        lease.delivery = frame.members["delivery"]
+        delivery = self._deliveries.setdefault(
+            lease.delivery, _Delivery(frame.members["leaseMs"] / 1_000, now)
+        )
+        delivery.unsettled[lease] = None
+
+    def _detach(self, lease: Lease) -> None:
+        """The lease is no longer extended."""
+        if (delivery := self._deliveries.get(lease.delivery)) is not None:
+            delivery.unsettled.pop(lease, None)
             if not delivery.unsettled:
-                del self._deliveries[delivery.token]
+                del self._deliveries[lease.delivery]
+
+    def _is_in_doubt(self) -> bool:
+        return next(iter(self._unconfirmed), math.inf) <= self._awaited_id
+
+
+def _ack_of(leases: Sequence[Lease], outcome: Outcome) -> dict[str, Any]:
+    if outcome.type == "failed":
+        return {"failed": [{"record": lease.id, **outcome.members} for lease in leases]}
+    return {outcome.type: [lease.id for lease in leases], **outcome.members}

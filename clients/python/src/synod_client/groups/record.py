@@ -1,15 +1,13 @@
 """The record that the application gets from a group."""
 
 import asyncio
-import math
+from collections.abc import Callable
 from dataclasses import dataclass, field, fields
 from typing import Self
 
 from ..records import Record
-from .lease import Lease, Outcome
+from .lease import DONE, Lease, Outcome, failed, released
 
-_DELAY_MAX = 12 * 60 * 60
-_REASON_BYTES_MAX = 200
 _RECORD_FIELDS = [each.name for each in fields(Record)]
 
 
@@ -17,9 +15,11 @@ _RECORD_FIELDS = [each.name for each in fields(Record)]
 class GroupRecord(Record):
     """
     A record that a consumer group has leased to this process. Only the first of `done`, `fail` and `release` counts.
-    They send their ack in the background, and must be called on the thread of the event loop.
+    They do not wait for the broker, and any thread may call them.
     """
 
+    topic_id: str
+    """Changes if the topic is deleted and created again, and its offsets begin at 0 again."""
     attempt: int
     """Starts at 1."""
     source: str
@@ -27,51 +27,48 @@ class GroupRecord(Record):
     fence: int | None
     """In ordered mode, grows with each new owner of the partition. Another system can use it to reject a former owner."""
     _lease: Lease = field(repr=False, compare=False)
+    _settle: Callable[[Lease, Outcome], object] = field(repr=False, compare=False)
 
     @classmethod
-    def of_lease(cls, lease: Lease) -> Self:
+    def of_lease(cls, lease: Lease, topic_id: str, settle: Callable[[Lease, Outcome], object]) -> Self:
         """Raises SynodError if Python cannot decode the record."""
-        received = lease.received
-        record = received.record.decoded()
+        record = lease.record.decoded()
         return cls(
             **{name: getattr(record, name) for name in _RECORD_FIELDS},
-            attempt=received.record.head.get("attempt", 1),
-            source=received.source,
-            fence=received.fence,
+            topic_id=topic_id,
+            attempt=lease.attempt,
+            source=lease.source,
+            fence=lease.fence,
             _lease=lease,
+            _settle=settle,
         )
 
     @property
     def lost(self) -> asyncio.Event:
-        """Set when another worker may get the record. From then on, only an explicit `done` acknowledges it."""
+        """Set when the work on this record should stop. From then on, the handler's return does not acknowledge it."""
         return self._lease.lost
 
     @property
     def raw_value(self) -> bytes | None:
         """The value exactly as it is stored, or None for a tombstone."""
-        return self._lease.received.record.value
+        return self._lease.record.value
 
     def done(self) -> None:
         """Acknowledges the record. Raises RuntimeError if a produce from this record is still running."""
-        self._lease.settle("done")
+        self._settle(self._lease, DONE)
 
-    def fail(self, *, delay: float | None = None, reason: str | None = None) -> None:
+    def fail(
+        self, *, reason: str | BaseException | None = None, delay: float | None = None, park: bool = False
+    ) -> None:
         """
         Counts the attempt. The record is delivered again after `delay` seconds (at most 12 hours; default: the group's
-        backoff), or parked after the group's `attemptsMax`. `reason` is cut to 200 bytes.
+        backoff), or parked after the group's `attemptsMax` or with `park`. `reason` is cut to 200 bytes.
         """
-        self._lease.settle(failure(delay, reason))
+        self._settle(self._lease, failed(reason, delay, park))
 
-    def release(self) -> None:
-        """Gives the record back without counting the attempt. It is delivered again at once."""
-        self._lease.settle("released")
-
-
-def failure(delay: float | None, reason: str | None) -> Outcome:
-    """Stays within the broker's bounds, because an invalid ack would end the subscription."""
-    members: dict[str, int | str] = {}
-    if delay is not None:
-        members["delayMs"] = math.ceil(min(max(0, delay), _DELAY_MAX) * 1_000)
-    if reason is not None:
-        members["reason"] = reason.encode(errors="replace")[:_REASON_BYTES_MAX].decode(errors="ignore")
-    return members
+    def release(self, *, delay: float | None = None) -> None:
+        """
+        Gives the record back without counting the attempt. It is delivered again after `delay` seconds: by default one, at
+        most 12 hours.
+        """
+        self._settle(self._lease, released(delay))
