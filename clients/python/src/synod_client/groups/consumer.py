@@ -222,11 +222,14 @@ class Consumer:
     def _on_timer(self) -> None:
         self._timer = self._loop.call_later(self._interval, self._on_timer)
         now = time.monotonic()
-        self._link.drop_if_silent(now, deaf=max(0, now - self._listened_at - _TICK))
+        deaf = max(0, now - self._listened_at - _TICK)
+        self._link.drop_if_silent(now, deaf)
         self._listened_at = now
         self._tick(now)
         self._check_deadlines(now)
-        self._warn_of_waits(now)
+        # After handlers have blocked, the broker's replies may still wait in the socket.
+        if deaf < _TICK:
+            self._warn_of_waits(now)
         self._advance()
 
     def _tick(self, now: float) -> None:
