@@ -191,8 +191,9 @@ export class Consumer {
     if (stillMs >= this.#link.leaseMs / 3) {
       this.warnings.stalled(this.#leases().filter(({ isAborted }) => !isAborted), stillMs, this.#link.leaseMs)
       this.#link.doubt()
-      this.#stalledAtMs = nowMs
     }
+    // The broker's replies may be waiting unread.
+    if (stillMs >= 5 * TICK_MS) this.#stalledAtMs = nowMs
     if (this.#running.size > 0) this.#link.showLife(nowMs)
     this.#mode.tick(nowMs)
   }
