@@ -145,7 +145,7 @@ Object.assign(LAYERS, {
   '../console/overview': SCREEN,
   '../console/brokers': SCREEN,
   '../console/access': [...SCREEN, 'access/grants.ts', 'access/principal.ts', 'audit/events.ts'],
-  '../console/groups': SCREEN,
+  '../console/groups': [...SCREEN, 'cli/json-members.ts'],
   '../console/records': SCREEN,
   '../console/topics': [...SCREEN, ...inConsole('records', 'groups')],
   '../console/docs': [...SCREEN, ...inConsole('shell')],

@@ -3509,6 +3509,8 @@ components:
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
+        totals:
+          $ref: "#/components/schemas/GroupTotals"
         incomplete:
           type: boolean
           description: "`true` if groups may be missing from this page, because the brokers that store them are unavailable."
@@ -3538,6 +3540,8 @@ components:
           maximum: 9007199254740991
           description: The members of an ordered group. HTTP workers and queue workers are not members.
           format: int64
+        verdict:
+          $ref: "#/components/schemas/GroupVerdict"
         lag:
           type: integer
           minimum: 0
@@ -3550,12 +3554,26 @@ components:
           maximum: 9007199254740991
           description: The age of the oldest record that counts as lag, or 0.
           format: int64
+        leased:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that are running. Of a member, only the first in each partition counts.
+          format: int64
+        waiting:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that wait for a retry, or for an earlier record with the same key.
+          format: int64
         parked:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that have used up their attempts.
+          description: Records that have used up their attempts, or that were parked on purpose.
           format: int64
+        longestRunning:
+          $ref: "#/components/schemas/RunningRecord"
         unknownPartitions:
           type: integer
           minimum: 0
@@ -3596,13 +3614,74 @@ components:
         - mode
         - paused
         - members
+        - verdict
         - lag
         - lagMs
+        - leased
+        - waiting
         - parked
         - unknownPartitions
         - stuckPartitions
         - fetches
         - usedAt
+    GroupVerdict:
+      type: object
+      properties:
+        state:
+          type: string
+          enum:
+            - unknown
+            - stuck
+            - blocked
+            - failing
+            - stalled
+            - no-workers
+            - falling-behind
+            - long-running
+            - parked
+            - retrying
+            - paused
+            - limited
+            - behind
+            - catching-up
+            - working
+            - up-to-date
+          description: The manual explains each state. Later versions may add others.
+        level:
+          type: string
+          enum:
+            - ok
+            - warning
+            - problem
+          description: Whether someone should look, or must act.
+        message:
+          type: string
+          description: What is going on, and what to do. The wording may change.
+      required:
+        - state
+        - level
+        - message
+    RunningRecord:
+      type: object
+      properties:
+        record:
+          type: string
+          pattern: ^(\d{1,5})@(\d{1,15})$
+          description: A record, as partition@offset.
+          example: 0@17
+        runningMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time since the record was leased.
+          format: int64
+        holder:
+          type: string
+          description: The name of its worker, if that gave one.
+      required:
+        - record
+        - runningMs
+      description: Omitted for members, which report only positions.
     GroupRates:
       type: object
       properties:
@@ -3618,6 +3697,32 @@ components:
         - appended
         - done
       description: Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled.
+    GroupTotals:
+      type: object
+      properties:
+        groups:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of groups.
+          format: int64
+        problems:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Those whose verdict has the level `problem`.
+          format: int64
+        warnings:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Those whose verdict has the level `warning`.
+          format: int64
+      required:
+        - groups
+        - problems
+        - warnings
+      description: Of all pages. Present with `sort=state`.
     GroupInfo:
       type: object
       properties:
@@ -3860,6 +3965,8 @@ components:
           description: Changes if the group is deleted and created again.
         config:
           $ref: "#/components/schemas/GroupConfig"
+        verdict:
+          $ref: "#/components/schemas/GroupVerdict"
         lag:
           type: integer
           minimum: 0
@@ -3872,12 +3979,26 @@ components:
           maximum: 9007199254740991
           description: The age of the oldest record that counts as lag, or 0.
           format: int64
+        leased:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that are running. Of a member, only the first in each partition counts.
+          format: int64
+        waiting:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that wait for a retry, or for an earlier record with the same key.
+          format: int64
         parked:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that have used up their attempts.
+          description: Records that have used up their attempts, or that were parked on purpose.
           format: int64
+        longestRunning:
+          $ref: "#/components/schemas/RunningRecord"
         unknownPartitions:
           type: integer
           minimum: 0
@@ -3943,8 +4064,11 @@ components:
         - paused
         - id
         - config
+        - verdict
         - lag
         - lagMs
+        - leased
+        - waiting
         - parked
         - unknownPartitions
         - stuckPartitions
@@ -4048,7 +4172,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that have used up their attempts.
+          description: Records that have used up their attempts, or that were parked on purpose.
           format: int64
       required:
         - partition
@@ -4192,19 +4316,26 @@ components:
       required:
         - to
       additionalProperties: false
-    ParkedRecordList:
+    UnfinishedRecordList:
       type: object
       properties:
         items:
           type: array
           items:
-            $ref: "#/components/schemas/ParkedRecord"
+            $ref: "#/components/schemas/UnfinishedRecord"
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
+        total:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The records on all pages.
+          format: int64
       required:
         - items
-    ParkedRecord:
+        - total
+    UnfinishedRecord:
       type: object
       properties:
         topic:
@@ -4260,6 +4391,9 @@ components:
         trimmed:
           type: boolean
           description: The topic no longer has the record, so its timestamp and content are omitted.
+        hidden:
+          type: boolean
+          description: The caller may not read the topic, so the timestamp and content are omitted.
         attempts:
           type: integer
           minimum: 0
@@ -4269,17 +4403,113 @@ components:
         reason:
           type: string
           description: Why the last attempt failed.
+        holder:
+          type: string
+          description: "Leased: the name of the worker, if it gave one."
+        leasedAt:
+          type: string
+          format: date-time
+          description: "Leased: since when. Omitted for members, which report only positions."
+          example: 2026-01-31T12:00:00.000Z
+        nextAttemptAt:
+          type: string
+          format: date-time
+          description: "Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key."
+          example: 2026-01-31T12:00:00.000Z
         parkedAt:
           type: string
           format: date-time
-          description: When the record was parked.
+          description: "Parked: since when."
           example: 2026-01-31T12:00:00.000Z
       required:
         - topic
         - partition
         - offset
         - attempts
-        - parkedAt
+    GroupErrorList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupError"
+        total:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: All records in this state, including those whose error is too rare to be listed.
+          format: int64
+      required:
+        - items
+        - total
+    GroupError:
+      type: object
+      properties:
+        error:
+          type: string
+          description: The reason, with `*` in place of its ids and numbers.
+        count:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The records with this error.
+          format: int64
+        reason:
+          type: string
+          description: The reason of one of them.
+        varies:
+          type: boolean
+          description: "`false` if all have exactly this reason."
+      required:
+        - error
+        - count
+        - varies
+    RecordsChanged:
+      type: object
+      properties:
+        changed:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The records that the action applied to.
+          format: int64
+      required:
+        - changed
+    RecordAction:
+      type: object
+      properties:
+        action:
+          type: string
+          enum:
+            - retry
+            - park
+            - replay
+            - dismiss
+          description: "`retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done."
+        records:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: The records to change.
+        state:
+          type: string
+          enum:
+            - leased
+            - waiting
+            - parked
+          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+          example: waiting
+        error:
+          type: string
+          maxLength: 1000
+          description: Only records whose last failure had this reason, or one that differs only in ids and numbers.
+      required:
+        - action
+      additionalProperties: false
     Unparked:
       type: object
       properties:
@@ -10129,6 +10359,16 @@ paths:
           description: The `nextPageToken` of the previous page.
           name: pageToken
           in: query
+        - schema:
+            type: string
+            enum:
+              - name
+              - state
+            description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          required: false
+          description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          name: sort
+          in: query
       responses:
         "200":
           description: A page of groups.
@@ -10234,6 +10474,16 @@ paths:
           required: false
           description: The `nextPageToken` of the previous page.
           name: pageToken
+          in: query
+        - schema:
+            type: string
+            enum:
+              - name
+              - state
+            description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          required: false
+          description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+          name: sort
           in: query
       responses:
         "200":
@@ -10486,7 +10736,7 @@ paths:
       tags:
         - groups
       summary: Show a consumer group with its lag, members and partitions
-      description: If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      description: "`verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`."
       parameters:
         - schema:
             type: string
@@ -11190,13 +11440,272 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/records:
+    get:
+      operationId: listGroupRecords
+      tags:
+        - groups
+      summary: List the records that are running, waiting or parked
+      description: Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - schema:
+            type: string
+            maxLength: 700
+            description: The `nextPageToken` of the previous page.
+          required: false
+          description: The `nextPageToken` of the previous page.
+          name: pageToken
+          in: query
+        - schema:
+            type: string
+            enum:
+              - leased
+              - waiting
+              - parked
+            description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+            example: waiting
+          required: true
+          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+          name: state
+          in: query
+        - schema:
+            type: string
+            maxLength: 1000
+            description: Only records whose last failure had this reason, or one that differs only in ids and numbers.
+          required: false
+          description: Only records whose last failure had this reason, or one that differs only in ids and numbers.
+          name: error
+          in: query
+      responses:
+        "200":
+          description: A page of records.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/UnfinishedRecordList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    post:
+      operationId: changeGroupRecords
+      tags:
+        - groups
+      summary: Retry, park, replay or dismiss records
+      description: "Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              action: retry
+              state: waiting
+            schema:
+              $ref: "#/components/schemas/RecordAction"
+      responses:
+        "200":
+          description: Done.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/RecordsChanged"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/topics/{topic}/groups/{group}/parked:
     get:
       operationId: listParkedRecords
       tags:
         - groups
-      summary: List the records that have used up their attempts
-      description: Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+      summary: List the parked records
+      description: Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -11237,7 +11746,7 @@ paths:
           in: query
       responses:
         "200":
-          description: A page of parked records.
+          description: A page of records.
           headers:
             Request-Id:
               schema:
@@ -11254,7 +11763,7 @@ paths:
           content:
             application/json:
               schema:
-                $ref: "#/components/schemas/ParkedRecordList"
+                $ref: "#/components/schemas/UnfinishedRecordList"
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
           content:
@@ -11314,7 +11823,7 @@ paths:
       tags:
         - groups
       summary: Replay or dismiss parked records
-      description: "Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
+      description: Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -11401,6 +11910,118 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "415":
           description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "429":
+          description: "`rate-limited`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/errors:
+    get:
+      operationId: listGroupErrors
+      tags:
+        - groups
+      summary: Count the running, waiting or parked records by their last error
+      description: Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            enum:
+              - leased
+              - waiting
+              - parked
+            description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+            example: waiting
+          required: true
+          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+          name: state
+          in: query
+      responses:
+        "200":
+          description: The errors.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupErrorList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
           content:
             application/problem+json:
               schema:

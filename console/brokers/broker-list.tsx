@@ -21,7 +21,8 @@ export function BrokerList() {
         lead={
           brokers && (
             <>
-              <b role="status">{listSummary(brokers)}</b> Open a broker to see whether you can stop it.
+              <b role="status">{query.problem ? 'Their present state is unknown.' : listSummary(brokers)}</b>{' '}
+              Open a broker to see whether you can stop it.
             </>
           )
         }

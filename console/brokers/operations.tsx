@@ -50,7 +50,7 @@ export function Operations({ query, broker }: { query: Query<Operation[]>; broke
           const own = all.filter((operation) => broker === undefined || concerns(operation, broker))
           const runningCount = own.filter(({ state }) => state === 'running').length
           return own.length === 0 ? (
-            <p class="muted">None so far. Drains, removals and moves of partitions appear here.</p>
+            <p class="muted">None lately. Drains, removals and moves of partitions appear here.</p>
           ) : (
             <table class="operation-table">
               <thead>

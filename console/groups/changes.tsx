@@ -10,7 +10,7 @@ import { go } from '../ui/router.ts'
 import { SettingEditor } from '../ui/settings/editor.tsx'
 import { mistakeIn, type SettingValue } from '../ui/settings/values.ts'
 import { Seek } from './seek.tsx'
-import { hasWorkers, summaryOf } from './state.ts'
+import { hasWorkers } from './state.ts'
 import { addressOf, type LoadedGroup } from './use-group.ts'
 
 export type Change =
@@ -106,7 +106,7 @@ function DeleteGroup({ group, onClose }: DialogProps) {
         The cluster forgets which records of <b>{topic}</b> this group has finished or parked. It cannot be
         undone.
       </p>
-      {hasWorkers(summaryOf(group)) && (
+      {hasWorkers(group) && (
         <p class="note attention">
           Stop its workers first. A worker that starts over can create the group again, and then gets all
           records again.

@@ -10,7 +10,8 @@ import { PAGE_SIZE, Pager, usePages } from '../ui/pager.tsx'
 import { setView, view } from '../ui/router.ts'
 import { useShortcut } from '../ui/shortcuts.ts'
 import { Empty, Loaded } from '../ui/states.tsx'
-import { catchUpText, groupsText, stateOf } from './state.ts'
+import { StateName } from '../ui/verdict.tsx'
+import { groupsText } from './state.ts'
 
 const REFRESH_MS = 3_000
 
@@ -20,15 +21,23 @@ export function GroupList() {
   const prefix = view.value.get('prefix') ?? ''
   const pages = useGroupPages(undefined, prefix.trim())
   const { data } = pages.query
-  const isWhole = data?.prefix === '' && data.page === 0 && !data.nextPageToken && !data.incomplete
-  const isEmpty = isWhole && data.items.length === 0
+  const isEmpty = data?.prefix === '' && data.totals?.groups === 0 && !data.incomplete
   const input = useRef<HTMLInputElement>(null)
   useShortcut('f', 'Search the groups', () => input.current?.focus())
   return (
     <>
       <PageHead
         title="Consumer groups"
-        lead={!isEmpty && (data?.items.length ? groupsText(data.items, isWhole) : <br />)}
+        lead={
+          !isEmpty &&
+          (pages.query.problem && data ? (
+            'The state of the groups is unknown.'
+          ) : data?.totals?.groups || data?.incomplete ? (
+            groupsText(data, data.prefix ? 'matching group' : 'group')
+          ) : (
+            <br />
+          ))
+        }
       >
         {!isEmpty && (
           <input
@@ -63,7 +72,7 @@ function useGroupPages(topic: string | undefined, prefix: string) {
   return usePages(
     `${topic}/${prefix}`,
     async (page, signal) => {
-      const query = { prefix, limit: PAGE_SIZE, ...page }
+      const query = { prefix, sort: 'state', limit: PAGE_SIZE, ...page } as const
       const call =
         topic === undefined
           ? api.GET('/v1/groups', { params: { query }, signal })
@@ -77,7 +86,7 @@ function useGroupPages(topic: string | undefined, prefix: string) {
 function Groups({ pages, topic }: { pages: ReturnType<typeof useGroupPages>; topic?: string }) {
   return (
     <Loaded query={pages.query} lines={6}>
-      {({ items, incomplete, prefix, page }) => (
+      {({ items, totals, incomplete, prefix, page }) => (
         <>
           {incomplete && (
             <p class="note trouble group-note" role="alert">
@@ -89,9 +98,9 @@ function Groups({ pages, topic }: { pages: ReturnType<typeof useGroupPages>; top
           ) : prefix === '' ? (
             page === 0 && !incomplete && <NoGroups topic={topic} />
           ) : (
-            <Empty title={`No group starts with “${prefix}”`} />
+            !incomplete && <Empty title={`No group starts with “${prefix}”`} />
           )}
-          <Pager {...pages.pager} />
+          <Pager {...pages.pager} total={totals?.groups ?? 0} />
         </>
       )}
     </Loaded>
@@ -111,13 +120,25 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
           <th class="number wide-only">Oldest</th>
           <th class="number wide-only">Done/s</th>
           <th class="number wide-only">Members</th>
+          <th class="number wide-only">Waiting</th>
           <th class="number wide-only">Parked</th>
         </tr>
       </thead>
       <tbody>
         {groups.map((group) => {
-          const { name, topic, mode, lag, lagMs, rates, members, parked, unknownPartitions } = group
-          const state = stateOf(group)
+          const {
+            name,
+            topic,
+            mode,
+            lag,
+            lagMs,
+            rates,
+            members,
+            waiting,
+            parked,
+            unknownPartitions,
+            verdict,
+          } = group
           return (
             <tr key={`${topic}/${name}`}>
               <th scope="row">
@@ -133,10 +154,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
               )}
               <td class="wide-only muted">{mode}</td>
               <td>
-                <span class={state.tone}>{state.name}</span>
-                {state.name === 'Catching up' && (
-                  <span class="faint wide-only">, {catchUpText(group)} to go</span>
-                )}
+                <StateName verdict={verdict} />
               </td>
               <td class={lag ? 'number' : 'number faint'}>{unknownPartitions ? UNKNOWN : countText(lag)}</td>
               <td class="number wide-only muted">{lagMs > 0 && durationText(lagMs)}</td>
@@ -144,6 +162,7 @@ function GroupTable({ groups, showsTopic }: { groups: readonly Summary[]; showsT
               <td class={`number wide-only ${members ? '' : 'faint'}`}>
                 {mode === 'ordered' && countText(members)}
               </td>
+              <td class={`number wide-only ${waiting ? '' : 'faint'}`}>{countText(waiting)}</td>
               <td class={`number wide-only ${parked ? 'attention' : 'faint'}`}>{countText(parked)}</td>
             </tr>
           )

@@ -12,12 +12,20 @@ import { ROOT, topicLink } from '../ui/links.ts'
 import { windowFor } from '../ui/rate-series.ts'
 import type { ScreenProps } from '../ui/router.ts'
 import { Loaded } from '../ui/states.tsx'
+import { StateName } from '../ui/verdict.tsx'
 import { ChangeDialog, type Change } from './changes.tsx'
-import { Parked } from './parked.tsx'
+import { Jobs } from './jobs.tsx'
 import { Members, Partitions } from './partitions.tsx'
 import { Settings } from './settings.tsx'
-import { memberEvents, stateOf, summaryOf } from './state.ts'
+import { hasWorkers, memberEvents } from './state.ts'
 import { addressOf, useGroup, type LoadedGroup } from './use-group.ts'
+
+/** The last verdict could be "Up to date", which must not outlast the group's coordinator. */
+const OUT_OF_DATE = {
+  state: 'unknown',
+  level: 'problem',
+  message: 'The group cannot be loaded at the moment.',
+} as const
 
 export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
   const query = useGroup(topic, name)
@@ -34,8 +42,11 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
     <div class="group">
       <PageHead
         title={name}
-        trail={[['Consumer groups', `${ROOT}groups`]]}
-        lead={group && <Lead group={group} />}
+        trail={[
+          ['Consumer groups', `${ROOT}groups`],
+          [topic, topicLink(topic, { tab: 'groups' })],
+        ]}
+        lead={group && <Lead verdict={query.problem ? OUT_OF_DATE : group.verdict} />}
       >
         {group && (
           <div class="row">
@@ -53,6 +64,7 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
         {(loaded) => (
           <>
             <LagChart group={loaded} />
+            <Jobs group={loaded} onChanged={() => query.reload()} />
             <div class="columns">
               <Partitions group={loaded} onChange={onChange} />
               <Section title={loaded.members.length > 0 ? 'Members' : 'Workers'}>
@@ -63,7 +75,6 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
                 )}
               </Section>
             </div>
-            <Parked group={loaded} onChanged={() => query.reload()} />
             <Settings group={loaded} onChange={onChange} />
           </>
         )}
@@ -73,20 +84,14 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
   )
 }
 
-function Lead({ group }: { group: LoadedGroup }) {
-  const { name, tone, text } = stateOf(summaryOf(group))
-  const { parked, lost } = group
+function Lead({ verdict }: Pick<LoadedGroup, 'verdict'>) {
   return (
     <>
       {/* Only the state is announced, because the numbers change all the time. */}
       <b role="status">
-        <span class={tone}>{name}.</span>
+        <StateName verdict={verdict} end="." />
       </b>{' '}
-      {text}{' '}
-      {parked > 0 && <span class="attention">{plural(parked, 'record is', 'records are')} parked. </span>}
-      {lost > 0 && (
-        <span class="trouble">Retention deleted {plural(lost, 'record')} before the group got to them.</span>
-      )}
+      {verdict.message}
     </>
   )
 }
@@ -115,7 +120,9 @@ function LagChart({ group }: { group: LoadedGroup }) {
           const lags = [...samples.map(({ lag }) => lag), group.lag]
           if (samples.length === 0)
             return (
-              <p class="muted">There are no samples yet. They are taken while workers ask for records.</p>
+              <p class="muted no-samples">
+                There are no samples yet. They are taken while workers ask for records.
+              </p>
             )
           return (
             <TimeChart
@@ -135,16 +142,18 @@ function LagChart({ group }: { group: LoadedGroup }) {
 }
 
 /** Without members, the coordinator knows only the requests of the workers. */
-function Workers({ group: { topic, name, mode, fetches, partitions, rates } }: { group: LoadedGroup }) {
-  const leased = partitions.reduce((sum, partition) => sum + partition.leased, 0)
+function Workers({ group }: { group: LoadedGroup }) {
+  const { topic, name, mode, fetches, leased } = group
   return (
     <div class="stack muted">
       <p>
         {fetches > 0
-          ? `${leased > 0 ? `Workers are processing ${plural(leased, 'record')}.` : 'Workers are waiting for records.'} ${mode === 'queue' ? 'The workers of a queue' : 'HTTP workers'} have no names, so they are not listed.`
+          ? leased > 0
+            ? `Workers are processing ${plural(leased, 'record')}. Their names are in the tab Running.`
+            : 'Workers are waiting for records.'
           : 'None right now.'}
       </p>
-      {fetches === 0 && !rates?.done && (
+      {!hasWorkers(group) && (
         <>
           <p>
             This command runs your program for each record of <a href={topicLink(topic)}>{topic}</a>:

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import type { Schemas } from '../api/types.ts'
 import { Meter } from '../ui/charts.tsx'
 import { Button } from '../ui/controls.tsx'
+import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText, durationText, plural } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'
 import { partitionLink, recordLink } from '../ui/links.ts'
@@ -51,7 +52,7 @@ export function Partitions({ group, onChange }: ChangeProps) {
             <th class="number">Lag</th>
             <td class="share wide-only" />
             <th class="number">Next offset</th>
-            {mode === 'queue' && <th class="number wide-only">Leased</th>}
+            {mode === 'queue' && <th class="number wide-only">Running</th>}
             <th class="number">{mode === 'queue' ? 'Waiting' : 'Member'}</th>
           </tr>
         </thead>
@@ -106,7 +107,13 @@ function Failure({
         The delivery that starts with{' '}
         <a href={recordLink(group.topic, partition, nextOffset)}>the next record</a>{' '}
         <span class="trouble">has failed {plural(attempts, 'time')}</span>
-        {reason ? `: ${reason}` : '.'}
+        {reason ? (
+          <>
+            : <ExactText text={reason} />
+          </>
+        ) : (
+          '.'
+        )}
       </p>
       <Button
         look="small"

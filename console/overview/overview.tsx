@@ -17,11 +17,15 @@ import { FirstSteps } from './first-steps.tsx'
 import { HistoryList } from './history-list.tsx'
 import { Leaders, TOPICS_MAX } from './leaders.tsx'
 import { RateChart } from './rate-chart.tsx'
-import { hasDoubts, statusOf, unwritable, type Status } from './status.ts'
+import { hasDoubts, statusOf, unwritable, type Situation, type Status } from './status.ts'
+import { TroubledGroups } from './troubled-groups.tsx'
 
 const REFRESH_MS = 2_500
 /** An ordinary election is over well before this. */
 const STUCK_MS = 2_500
+const GROUPS_SHOWN = 3
+/** The page waits this long for the groups, so that its first sentence does not change at once. */
+const GROUPS_WAIT_MS = 500
 
 /** The last known sentence could be "Everything is up", which must not outlast the brokers. */
 const OFFLINE: Status = {
@@ -45,8 +49,16 @@ export function Overview() {
   )
   const brokers = useQuery('brokers', (signal) => body(api.GET('/v1/brokers', { signal })), 2 * REFRESH_MS)
   const about = useQuery('cluster', (signal) => body(api.GET('/v1/cluster', { signal }))).data
+  const groups = useQuery(
+    'groups',
+    (signal) =>
+      body(api.GET('/v1/groups', { params: { query: { sort: 'state', limit: GROUPS_SHOWN } }, signal })),
+    REFRESH_MS,
+  )
+  const hasWaited = useLasting(true, GROUPS_WAIT_MS)
+  const isLoading = about === undefined || !(groups.data || groups.problem || hasWaited)
   const state = cluster.value
-  if (state === undefined || (about === undefined && !isOffline.value))
+  if (state === undefined || (isLoading && !isOffline.value))
     return (
       <>
         <h1 class="visually-hidden">Overview</h1>
@@ -56,7 +68,11 @@ export function Overview() {
   const { totals, items = [] } = topics.data ?? {}
   return (
     <div class="overview">
-      <StatusHead state={state} dev={about?.dev}>
+      <StatusHead
+        state={state}
+        dev={about?.dev}
+        groups={groups.problem?.retryable ? 'unavailable' : groups.data}
+      >
         {state.topicCount > 0 && (
           <Figures
             items={[
@@ -72,6 +88,7 @@ export function Overview() {
         )}
       </StatusHead>
       <ProblemNote problem={clusterProblem.value?.retryable === false ? clusterProblem.value : undefined} />
+      {groups.data && !groups.problem && <TroubledGroups list={groups.data} />}
       <FirstSteps
         state={state}
         isDev={about?.dev !== undefined}
@@ -90,14 +107,15 @@ export function Overview() {
 interface StatusHeadProps {
   state: Cluster
   dev: Schemas['Cluster']['dev']
+  groups: Situation['groups']
   children: ComponentChildren
 }
 
-function StatusHead({ state, dev, children }: StatusHeadProps) {
+function StatusHead({ state, dev, groups, children }: StatusHeadProps) {
   const isStuck = useLasting(unwritable(state).length > 0, STUCK_MS)
   const isInDoubt = useLasting(hasDoubts(state), STUCK_MS)
   const isFeedDown = useLasting(clusterProblem.value !== undefined, STUCK_MS) || isSocketDown.value
-  const situation = { ...state, nowMs: clusterNowMs(), isStuck, isInDoubt, dev }
+  const situation = { ...state, nowMs: clusterNowMs(), isStuck, isInDoubt, dev, groups }
   const { title, lead, isStopped, broker } = isOffline.value
     ? OFFLINE
     : isFeedDown

@@ -17,6 +17,8 @@ export interface Situation extends Cluster {
   /** `hasDoubts` has held for longer than an election takes. */
   readonly isInDoubt: boolean
   readonly dev: Schemas['Cluster']['dev']
+  /** The consumer groups. `unavailable` if they could not be loaded, and undefined if they were not checked. */
+  readonly groups?: Schemas['GroupList'] | 'unavailable' | undefined
 }
 
 /** How the cluster is, what that means, and what to do. */
@@ -264,7 +266,18 @@ function healthy(situation: Situation): Status {
           'No acknowledged record was lost.',
         ]
       : [sizeText(situation)]
-  return { title: 'Everything is up.', lead: [...lead, toleranceText(situation)] }
+  return { title: upTitle(situation), lead: [...lead, toleranceText(situation)] }
+}
+
+function upTitle({ groups, brokers }: Situation): string {
+  const up = brokers.length === 1 ? 'The broker is up' : 'The brokers are up'
+  if (groups === undefined) return `${up}.`
+  const { totals, incomplete: isPartial } =
+    groups === 'unavailable' ? { totals: undefined, incomplete: true } : groups
+  const count = (totals?.problems ?? 0) + (totals?.warnings ?? 0)
+  if (count > 0)
+    return `${up}, but ${isPartial ? 'at least ' : ''}${plural(count, 'consumer group needs', 'consumer groups need')} attention.`
+  return isPartial ? `${up}, but the state of some consumer groups is unknown.` : 'Everything is up.'
 }
 
 /** Worst first. */

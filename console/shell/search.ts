@@ -37,8 +37,12 @@ const SOURCES: readonly Source[] = [
   },
   async (text, signal) => {
     if (text === '') return []
-    const { items } = await body(api.GET('/v1/groups', { params: { query: { limit: 1_000 } }, signal }))
-    return items
+    const list = (prefix: string) =>
+      body(api.GET('/v1/groups', { params: { query: { prefix, limit: 1_000 } }, signal }))
+    const { items, nextPageToken } = await list('')
+    // Beyond the first page, only the broker can search, and it compares the start of a name.
+    const later = nextPageToken === undefined ? [] : (await list(text)).items
+    return [...later, ...items.filter(({ name }) => later.length === 0 || !name.startsWith(text))]
       .filter(({ name }) => has(name, text))
       .map(({ name, topic }) => ({
         kind: 'Consumer group',

@@ -23,7 +23,8 @@ export const partitionLink = (topic: string, partition: number, view: View = {})
   link(view, 'topics', topic, partition)
 export const recordLink = (topic: string, partition: number | string, offset: number | string): string =>
   topicLink(topic, { at: `${partition}:${offset}` })
-export const groupLink = (topic: string, group: string): string => link({}, 'groups', topic, group)
+export const groupLink = (topic: string, group: string, view: View = {}): string =>
+  link(view, 'groups', topic, group)
 /** A page of the manual, such as `groups#retries`. */
 export const docsLink = (page: string): string => `${PREFIX}/docs/${page}`
 export const brokerLink = (broker: string | number): string => link({}, 'brokers', broker)

@@ -1,7 +1,8 @@
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { useQuery, type Query } from '../api/hooks.ts'
 import { Button } from './controls.tsx'
 import { countText } from './format.ts'
+import { setView, view } from './router.ts'
 
 export const PAGE_SIZE = 100
 
@@ -46,15 +47,18 @@ export function Pager({
 
 /**
  * A list that the broker splits into pages. A new `listKey` returns to the first page. The previous rows stay until the
- * new ones arrive, so that the table does not flicker.
+ * new ones arrive, so that the table does not flicker. The page is part of the view, so it survives Back and a reload.
  */
 export function usePages<Data extends { readonly nextPageToken?: string }>(
   listKey: string,
   load: (page: { pageToken?: string }, signal: AbortSignal) => Promise<Data>,
   everyMs: number | ((shown: Data | undefined) => number),
 ) {
-  const [trail, setTrail] = useState({ listKey, tokens: [] as string[] })
-  const tokens = trail.listKey === listKey ? trail.tokens : []
+  const mark = markOf(listKey)
+  const [owner, ...trail] = view.value.get('page')?.split('.') ?? []
+  const tokens = owner === mark ? trail : []
+  const isForeign = owner !== undefined && owner !== mark
+  useEffect(() => void (isForeign && setView({ page: undefined }, { replace: true })), [isForeign])
   const pageToken = tokens.at(-1)
   const shown = useRef<Query<Data & { page: number }>>({ reload() {} })
   const latest = useQuery(
@@ -64,10 +68,16 @@ export function usePages<Data extends { readonly nextPageToken?: string }>(
   )
   if (latest.data !== undefined || latest.problem !== undefined) shown.current = latest
   const { page = 0, nextPageToken = '' } = shown.current.data ?? {}
-  const onChange = (next: number): void =>
-    setTrail({
-      listKey,
-      tokens: next > page ? [...tokens.slice(0, page), nextPageToken] : tokens.slice(0, next),
-    })
+  const onChange = (next: number, options?: { replace: boolean }): void => {
+    const wanted = next > page ? [...tokens.slice(0, page), nextPageToken] : tokens.slice(0, next)
+    setView({ page: next === 0 ? undefined : [mark, ...wanted].join('.') }, options)
+  }
   return { query: shown.current, pager: { page, hasNext: nextPageToken !== '', onChange } }
+}
+
+/** Tells which list the tokens in the address belong to. */
+function markOf(listKey: string): string {
+  let hash = 0
+  for (let at = 0; at < listKey.length; at++) hash = (hash * 31 + listKey.charCodeAt(at)) % 36 ** 4
+  return hash.toString(36)
 }

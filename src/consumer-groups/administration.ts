@@ -1,23 +1,29 @@
 import { configError, groupConfigDiffers } from '../errors.ts'
-import type { AlteredGroup, ConsumerGroups, GroupChange, GroupRef } from '../types/consumer-groups.ts'
+import type {
+  AlteredGroup,
+  ConsumerGroups,
+  GroupChange,
+  GroupRef,
+  RecordQuery,
+} from '../types/consumer-groups.ts'
 import {
   defaultGroupConfig,
   groupConfigProblem,
   groupDifferences,
   groupSettings,
 } from '../types/group-settings.ts'
-import type { GroupInfo } from '../types/group-status.ts'
+import type { GroupInfo, RecordAction, RecordState } from '../types/group-status.ts'
 import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
+import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/record-list.ts'
 import { describeGroup } from './coordinator/status.ts'
-import { recordTrims } from './coordinator/topic-sync.ts'
 import { cycleCheck } from './dead-letter-cycles.ts'
 import { GroupCreator } from './group-creator.ts'
-import type { AlterCommand, DeleteCommand, UnparkCommand } from './machine/commands.ts'
-import { groupInfo, parkedRecords } from './machine/queries.ts'
+import type { AlterCommand, DeleteCommand } from './machine/commands.ts'
+import { groupInfo } from './machine/queries.ts'
 import { groupKey, type ShardRouter } from './shard-router.ts'
 
-type Argument<Method extends 'create' | 'parked' | 'unpark'> = Parameters<ConsumerGroups[Method]>[1]
+type GroupSpec = Parameters<ConsumerGroups['create']>[1]
 
 const ALTER_ATTEMPTS_MAX = 20
 
@@ -31,21 +37,21 @@ function defineCalls(shards: ShardRouter) {
     lag: shards.define('groups.lag', 'read-only', async ({ leadership, lagSamples }, key: GroupKey) =>
       lagSamples.of((await leadership.reach(key)).group),
     ),
-    parked: shards.define(
-      'groups.parked',
+    records: shards.define(
+      'groups.records',
       'read-only',
-      async ({ leadership }, [key, page]: [GroupKey, Argument<'parked'>]) => {
-        await leadership.confirm()
-        const { group } = await leadership.reach(key)
-        await recordTrims(leadership, group, leadership.host.ends.of(key.topicId).known())
-        return parkedRecords(group, page)
-      },
+      ({ leadership }, [key, query]: [GroupKey, RecordQuery]) => listRecords(leadership, key, query),
+    ),
+    errors: shards.define(
+      'groups.errors',
+      'read-only',
+      ({ leadership }, [key, state]: [GroupKey, RecordState]) => summarizeErrors(leadership, key, state),
     ),
     alter: shards.define('groups.alter', 'idempotent', ({ leadership }, command: AlterCommand) =>
       leadership.submit(command),
     ),
-    unpark: shards.define('groups.unpark', 'idempotent', ({ leadership }, command: UnparkCommand) =>
-      leadership.submit(command),
+    act: shards.define('groups.act', 'idempotent', ({ leadership }, request: ActRequest) =>
+      act(leadership, request),
     ),
     delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
       await leadership.submit(command).catch((error: unknown) => {
@@ -77,7 +83,7 @@ export class Administration {
     this.#calls = defineCalls(shards)
   }
 
-  async create(ref: GroupRef, spec: Argument<'create'>): ReturnType<ConsumerGroups['create']> {
+  async create(ref: GroupRef, spec: GroupSpec): ReturnType<ConsumerGroups['create']> {
     const existing = await this.find(ref)
     const result =
       existing === undefined ? await this.#createNew(ref, spec) : { group: existing, created: false }
@@ -124,17 +130,21 @@ export class Administration {
     await this.#shards.call(ref, this.#calls.delete, { kind: 'delete', group: id, ifRevision })
   }
 
-  parked(ref: GroupRef, page: Argument<'parked'>) {
-    return this.#shards.call(ref, this.#calls.parked, [groupKey(ref), page])
+  records(ref: GroupRef, query: RecordQuery) {
+    return this.#shards.call(ref, this.#calls.records, [groupKey(ref), query])
   }
 
-  async unpark(ref: GroupRef, { replay, dismiss }: Argument<'unpark'>) {
+  errors(ref: GroupRef, state: RecordState) {
+    return this.#shards.call(ref, this.#calls.errors, [groupKey(ref), state])
+  }
+
+  async act(ref: GroupRef, action: RecordAction, records: ActRequest['records']): Promise<number> {
     const { id } = await this.#mustFind(ref)
-    const request = this.#host.newId()
-    return this.#shards.call(ref, this.#calls.unpark, { kind: 'unpark', group: id, request, replay, dismiss })
+    const request = { key: groupKey({ ...ref, id }), request: this.#host.newId(), action, records }
+    return (await this.#shards.call(ref, this.#calls.act, request)).changed
   }
 
-  async #createNew(ref: GroupRef, { mode = 'ordered', config, starts }: Argument<'create'>) {
+  async #createNew(ref: GroupRef, { mode = 'ordered', config, starts }: GroupSpec) {
     const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
     if (problem !== undefined) throw configError(problem)
     await this.#host.ends.check(ref.topic, starts)

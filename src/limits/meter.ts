@@ -13,6 +13,8 @@ const STREAM_RETRY_MS = 1_000
 export const SMALL_COST = 0.1
 /** A request may read or write this many partitions at no extra cost. */
 const FREE_PARTITIONS = 10
+/** Looking at this many items in memory costs as much as a request. */
+const SCANNED_PER_REQUEST = 5_000
 
 const UNITS: Readonly<Record<LocalLimit, string>> = {
   requestsPerSecond: 'requests per second',
@@ -84,6 +86,11 @@ export class Meter {
   /** Pays for a request that reads or writes this many partitions. */
   payPartitions(count: number): void {
     if (count > FREE_PARTITIONS) this.pay('requestsPerSecond', (count - FREE_PARTITIONS) * SMALL_COST)
+  }
+
+  /** Pays for a request that looks at this many groups or open records. */
+  payScan(count: number): void {
+    this.pay('requestsPerSecond', Math.floor(count / SCANNED_PER_REQUEST))
   }
 
   /**

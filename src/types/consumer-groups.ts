@@ -1,12 +1,17 @@
 import type { GroupConfig, GroupMode, LeaseTerms } from './group-settings.ts'
 import type {
+  ErrorSummary,
   GroupInfo,
   GroupPosition,
+  GroupState,
   GroupStatus,
   GroupPage,
   LagSample,
-  ParkedRecord,
+  RecordAction,
   RecordId,
+  RecordPage,
+  RecordPlace,
+  RecordState,
 } from './group-status.ts'
 import type { CommittedBatch, StoredRecord } from './record.ts'
 import type { Holder } from './holder.ts'
@@ -43,25 +48,20 @@ export interface ConsumerGroups {
   describe(group: GroupRef): Promise<GroupStatus>
   /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
   lagSamples(group: GroupRef): Promise<readonly LagSample[]>
-  /** Sorted by topic name, then by group name. It fails only if no shard responds. */
+  /** It fails only if no shard responds. */
   list(query: GroupQuery): Promise<GroupPage>
   /** Errors: 'etag-mismatch', 'invalid-config'. */
   alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
   /** Error: 'etag-mismatch'. */
   delete(group: GroupRef, ifRevision: number | undefined): Promise<void>
-  /** Sorted by partition, then by offset. */
-  parked(
-    group: GroupRef,
-    page: { readonly after: RecordId | undefined; readonly limit: number },
-  ): Promise<readonly ParkedRecord[]>
-  /** Error: 'invalid-field' for a replay in ordered mode, which would break the order. */
-  unpark(
-    group: GroupRef,
-    records: {
-      readonly replay?: readonly RecordId[] | 'all'
-      readonly dismiss?: readonly RecordId[] | 'all'
-    },
-  ): Promise<{ readonly replayed: number; readonly dismissed: number }>
+  /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
+  records(group: GroupRef, query: RecordQuery): Promise<RecordPage>
+  errors(group: GroupRef, state: RecordState): Promise<ErrorSummary>
+  /**
+   * Ignores records that the action does not apply to, and returns the number of the others. Errors: 'invalid-field' for
+   * a replay in ordered mode, which would break the order, and if an ordered group has no room to park a record.
+   */
+  act(group: GroupRef, action: RecordAction, records: readonly RecordId[] | RecordSelection): Promise<number>
   /** Error: 'not-found'. */
   removeMember(group: GroupRef, member: string): Promise<void>
 
@@ -81,7 +81,22 @@ export interface GroupQuery {
   readonly grants: readonly string[]
   readonly topic: Topic | undefined
   readonly prefix: string
-  readonly after: { readonly topic: string; readonly name: string } | undefined
+  /** By topic name and group name. `state` puts the worst state first. */
+  readonly sort?: 'name' | 'state' | undefined
+  /** With `sort: state`, it must have a `state`. */
+  readonly after:
+    { readonly topic: string; readonly name: string; readonly state?: GroupState | undefined } | undefined
+  readonly limit: number
+}
+
+export interface RecordSelection {
+  readonly state: RecordState
+  /** Only records with this reason, or with one that differs from it only in ids and numbers. */
+  readonly error?: string | undefined
+}
+
+export interface RecordQuery extends RecordSelection {
+  readonly after: RecordPlace | undefined
   readonly limit: number
 }
 

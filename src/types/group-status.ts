@@ -24,7 +24,38 @@ export interface GroupInfo {
   readonly positions: readonly GroupPosition[]
 }
 
+/** Worst first. The coordinator decides which one applies to a group. */
+export const GROUP_STATES = {
+  unknown: { level: 'problem', title: 'Unknown' },
+  stuck: { level: 'problem', title: 'Stuck' },
+  blocked: { level: 'problem', title: 'Blocked' },
+  failing: { level: 'problem', title: 'Failing' },
+  stalled: { level: 'warning', title: 'Stalled' },
+  'no-workers': { level: 'warning', title: 'No workers' },
+  'falling-behind': { level: 'warning', title: 'Falling behind' },
+  'long-running': { level: 'warning', title: 'Running long' },
+  parked: { level: 'warning', title: 'Parked records' },
+  retrying: { level: 'warning', title: 'Retrying' },
+  paused: { level: 'warning', title: 'Paused' },
+  limited: { level: 'ok', title: 'At its limit' },
+  behind: { level: 'ok', title: 'Behind' },
+  'catching-up': { level: 'ok', title: 'Catching up' },
+  working: { level: 'ok', title: 'Working' },
+  'up-to-date': { level: 'ok', title: 'Up to date' },
+} as const
+
+export type GroupState = keyof typeof GROUP_STATES
+export const GROUP_STATE_NAMES = Object.keys(GROUP_STATES) as [GroupState, ...GroupState[]]
+
+export interface GroupVerdict {
+  readonly state: GroupState
+  readonly level: (typeof GROUP_STATES)[GroupState]['level']
+  /** What is going on, and what to do. It contains no text from a worker. */
+  readonly message: string
+}
+
 export interface GroupSummary {
+  readonly verdict: GroupVerdict
   readonly name: string
   readonly topic: string
   readonly mode: GroupMode
@@ -34,7 +65,13 @@ export interface GroupSummary {
   readonly lag: number
   /** The age of the oldest of them, or 0. */
   readonly lagMs: number
+  /** The number of records in each `RecordState`. */
+  readonly leased: number
+  readonly waiting: number
   readonly parked: number
+  /** Undefined for the members of an ordered group, which report only positions. */
+  readonly longestRunning:
+    (RecordId & { readonly runningMs: number; readonly holder?: string | undefined }) | undefined
   /** Partitions that `lag` omits, because none of their replicas responded. */
   readonly unknownPartitions: number
   /** Ordered partitions whose next record has failed. */
@@ -69,7 +106,11 @@ export interface GroupPage {
   readonly groups: readonly GroupSummary[]
   /** Some shards did not respond, so their groups are missing. */
   readonly isIncomplete: boolean
+  /** Of all pages. Only a list that is sorted by state has them. */
+  readonly totals?: GroupTotals | undefined
 }
+
+export type GroupTotals = Readonly<Record<'groups' | 'problems' | 'warnings', number>>
 
 export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
   /** The id of the broker that leads the shard of this group. */
@@ -104,6 +145,63 @@ export interface GroupPartitionStatus extends GroupPosition {
   readonly leased: number
   readonly waiting: number
   readonly parked: number
+}
+
+export const RECORD_STATES = ['leased', 'waiting', 'parked'] as const
+export type RecordState = (typeof RECORD_STATES)[number]
+
+/** What an operator can do, and to records in which states. */
+export const RECORD_ACTIONS = {
+  retry: ['waiting'],
+  park: ['waiting', 'leased'],
+  replay: ['parked'],
+  dismiss: ['parked'],
+} as const satisfies Record<string, readonly RecordState[]>
+export type RecordAction = keyof typeof RECORD_ACTIONS
+
+/** A place in a list of records. */
+export interface RecordPlace extends RecordId {
+  /** The id of the delivery that holds the record. An older delivery has a lower one. */
+  readonly delivery?: number | undefined
+}
+
+/** An open record, or the one at the position of an ordered partition. Times are epoch milliseconds. */
+export interface UnfinishedRecord extends RecordPlace {
+  readonly state: RecordState
+  /** Includes one that is running. */
+  readonly attempts: number
+  /** Of the last failure. */
+  readonly reason: string | undefined
+  readonly holder?: string | undefined
+  readonly leasedAtMs?: number | undefined
+  /** Undefined for a record that waits for an earlier one with its key. */
+  readonly dueAtMs?: number | undefined
+  readonly parkedAtMs?: number | undefined
+}
+
+interface RecordCounts {
+  /** All selected records, not only those in the response. */
+  readonly total: number
+  /** The open records of the group, which the coordinator had to look at. */
+  readonly open: number
+}
+
+export interface RecordPage extends RecordCounts {
+  readonly records: readonly UnfinishedRecord[]
+}
+
+export interface ErrorCount {
+  /** The reason without its ids and numbers. */
+  readonly error: string
+  readonly count: number
+  /** Of one of the records. Unless `varies` is set, all have the same. */
+  readonly reason: string | undefined
+  readonly varies: boolean
+}
+
+export interface ErrorSummary extends RecordCounts {
+  /** The most frequent ones. */
+  readonly errors: readonly ErrorCount[]
 }
 
 export interface ParkedRecord extends RecordId {

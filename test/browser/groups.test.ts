@@ -55,18 +55,22 @@ test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
     await see('mailbox full')
     assert.match((await page.getByRole('link', { name: '0@0' }).getAttribute('href'))!, /orders#at=0:0$/)
     assert.deepEqual(await accessibilityFindings(page), [])
-    await press('Replay 0@0')
+    await press('Replay')
     await confirm('Replay')
     await see('Replayed 1 record.')
     assert.equal((await status('mailer')).parked, 0)
   })
 
   await t.test('a seek shows its effect first, and skips a failing record', async () => {
-    await ask(url, `PUT ${GROUPS}/billing`, { config: { retryMs: 300_000 } })
-    await failNext('billing', 1)
+    await ask(url, `PUT ${GROUPS}/billing`, {})
+    const { delivery } = (await ask(url, `POST ${GROUPS}/billing/fetch?limit=1`)) as { delivery: string }
+    await ask(url, `POST ${GROUPS}/billing/settle`, {
+      delivery,
+      failed: [{ record: '0@0', delayMs: 600_000 }],
+    })
     await follow('Consumer groups')
     await follow('billing')
-    await see(/Stuck\..*Partition 0 waits for the record at offset 0/)
+    await see(/Stuck\..*Partition 0 waits for record 0@0/)
     await press('Skip the failing record of partition 0')
     await see('The group skips 1 record.')
     assert.equal((await status('billing')).lag, 3)

@@ -43,7 +43,13 @@ function situation(differences: Partial<Broker>[], more: Partial<Situation> = {}
     const usual = { state: 'alive', membership: 'active', leaderCount: 2, laggingCount: 0 } as const
     return { id: String(index + 1), url: '', voter: index < 3, ...usual, ...difference }
   })
-  const partitions = { topicCount: 1, partitionCount: 6, copies: [copies(3)], topics: [] }
+  const partitions = {
+    topicCount: 1,
+    partitionCount: 6,
+    copies: [copies(3)],
+    topics: [],
+    groups: { items: [] },
+  }
   const view = {
     type: 'snapshot',
     time: at(0),
@@ -182,6 +188,17 @@ const STATES: readonly (readonly [Situation, title: string, lead: RegExp])[] = [
     'Everything is up.',
     /^One broker.*A failure would stop writes:/,
   ],
+  [
+    situation([{}, {}, {}], { groups: { items: [], totals: { groups: 900, problems: 1, warnings: 6 } } }),
+    'The brokers are up, but 7 consumer groups need attention.',
+    /^A record is stored/,
+  ],
+  [
+    situation([{}, {}, {}], { groups: { items: [], incomplete: true } }),
+    'The brokers are up, but the state of some consumer groups is unknown.',
+    /^A record is stored/,
+  ],
+  [situation([{}, {}, {}], { groups: undefined }), 'The brokers are up.', /^A record is stored/],
 ]
 
 test('the first sentence names the worst state, what it means, and what to do', () => {

@@ -133,6 +133,27 @@ test('limits in a cluster of three brokers', async (t) => {
     for (const stream of [...streams, queue]) await receives(stream, 'third')
   })
 
+  await t.test(
+    'the records of a group: their content needs the right to read, and counts as read',
+    async () => {
+      const { topic, key, produce } = await scene({ readBytesPerSecond: 1 })
+      await produce('secret')
+      await within(20_000, async () =>
+        assert.match(
+          JSON.stringify((await as(admin, `POST ${topic}/groups/g/fetch?mode=queue`)).body),
+          /secret/,
+        ),
+      )
+      const list = (credential: string) => as(credential, `GET ${topic}/groups/g/records?state=leased`)
+      const seen = JSON.stringify((await list((await cluster.createKey(['observe', 'manage:*'])).key)).body)
+      assert.match(seen, /"offset":0,"hidden":true,"attempts":1/)
+      assert.doesNotMatch(seen, /secret/)
+      assert.match(JSON.stringify((await list(key)).body), /secret/)
+      assertLimited(await list(key), 'readBytesPerSecond')
+      assertLimited(await as(key, `GET ${topic}/groups/g/parked`), 'readBytesPerSecond')
+    },
+  )
+
   await t.test('requests: one that lacks a grant counts too', async () => {
     const { key } = await scene({ requestsPerSecond: 1 })
     const burst = await Promise.all(Array.from({ length: 30 }, () => as(key, 'GET /v1/keys')))

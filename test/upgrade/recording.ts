@@ -54,7 +54,8 @@ async function fillGroup(url: string, mode: string): Promise<void> {
 async function groupState(url: string, group: { topic: string; name: string }): Promise<unknown> {
   const { body } = await call(url, `/v1/topics/${group.topic}/groups/${group.name}`)
   const fields = ['name', 'id', 'mode', 'lag', 'partitions', 'nextOffset', 'leased', 'parked']
-  return JSON.parse(JSON.stringify(body, fields))
+  // The recordings have this count only for each partition.
+  return JSON.parse(JSON.stringify({ ...body, leased: undefined }, fields))
 }
 
 /** Each topic with its id, its records, and the settings that `fill` chose. Then each consumer group. */

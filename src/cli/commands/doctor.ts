@@ -7,6 +7,7 @@ import { whoAmI } from '../access/key-api.ts'
 import { checkCaller, checkStrayKeys } from '../doctor/access.ts'
 import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
+import { checkGroups } from '../doctor/groups.ts'
 import { CALL_TIMEOUT_MS, probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
@@ -132,6 +133,7 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
     const access = checkCaller(await whoAmI(url, { timeoutMs: CALL_TIMEOUT_MS }))
     if (access.level === 'problem') return [access]
     // The partitions come first, because the probes of the links can block a link that drops large packets.
+    const checkingGroups = checkGroups(url)
     const partitions = await probePartitions(url).catch((error: unknown) => {
       if (!(error instanceof CommandError)) throw error
       return problem(
@@ -140,12 +142,14 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
         'Run doctor again, or with the URL of another broker.',
       )
     })
+    const groups = await checkingGroups
     const cluster = await probeCluster(url)
     return [
       access,
       ...checkCluster(cluster),
       ...checkSecrets(cluster.brokers),
       ...('level' in partitions ? [partitions] : checkPartitions(partitions, cluster.brokers)),
+      ...groups,
     ]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error

@@ -1,37 +1,36 @@
 import { Option, type Command } from 'commander'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../types/group-settings.ts'
-import type { ParkedRecord } from '../../types/group-status.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import {
   groupPath,
   listItems,
   type GroupInfoJson,
-  type GroupName,
   type GroupStatusJson,
   type GroupSummaryJson,
   type SeekJson,
 } from '../group/group-api.ts'
-import { configText, failureText, listText, seekText, statusText } from '../group/group-text.ts'
-import { call, callJson, ProblemError } from '../http.ts'
-import { countText, outColors, type Output } from '../output.ts'
+import { configText, listText, seekText, statusText } from '../group/group-text.ts'
+import { addRecordCommands } from '../group/record-commands.ts'
+import { redrive, REDRIVE_HELP } from '../group/redrive.ts'
+import { print, subcommands, title, type Run } from '../group/subcommands.ts'
+import { call, callJson } from '../http.ts'
+import type { Output } from '../output.ts'
 import { topicPath } from '../topic-api.ts'
 import { setting, wholeNumber, POSITIONS, withClientOptions, type ClientOptions } from './client-options.ts'
-import { recordText } from './record-text.ts'
-
-/** The group, the options and the output of one run of a subcommand. */
-type Run<Options = unknown> = GroupName & ClientOptions & Readonly<Options> & { readonly output: Output }
 
 export function addCommand(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')
   const add = subcommands(group, output)
 
-  withClientOptions(group.command('list').description('list groups and their lag'))
+  withClientOptions(
+    group.command('list').description('list groups with their state and lag, the worst first'),
+  )
     .argument('[topic]', 'only the groups of this topic')
     .option('--prefix <prefix>', 'only names with this prefix', '')
     .action((topic: string | undefined, options: ClientOptions & { prefix: string }) =>
       list(topic, options, output),
     )
-  add('show', 'show the lag, partitions and members of a group', show)
+  add('show', 'show the state, lag, partitions and members of a group', show)
   add('create', 'create a group', create)
     .addOption(
       new Option('--mode <mode>', 'ordered (default) shares partitions, queue shares records').choices(
@@ -54,49 +53,12 @@ export function addCommand(program: Command, output: Output): void {
     .option('--dry-run', 'show the effect, but change nothing')
   add('pause', 'stop delivering records', (run: Run) => setPaused(run, true))
   add('resume', 'continue delivering records', (run: Run) => setPaused(run, false))
-  add('parked', 'list, replay or dismiss parked records', parked)
-    .addOption(
-      new Option('--replay [records...]', 'try these records (0@17) again, or all of them').conflicts(
-        'dismiss',
-      ),
-    )
-    .option('--dismiss [records...]', 'treat these records (0@17) as done, or all of them')
+  addRecordCommands(add)
+  add('redrive', 'copy the dead letters of a group back to its topic', redrive)
+    .option('--from <topic>', 'the topic with the dead letters (default: the deadLetterTopic of the group)')
+    .addHelpText('after', REDRIVE_HELP)
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
-}
-
-/** Returns a function that adds a subcommand whose first arguments are a topic and a group. */
-function subcommands(parent: Command, output: Output) {
-  return <Options, Third>(
-    word: string,
-    description: string,
-    action: (run: Run<Options>, third: Third) => Promise<void>,
-  ) => {
-    const command = withClientOptions(parent.command(word).description(description))
-    return command
-      .argument('<topic>', 'the name of the topic')
-      .argument('<group>', 'the name of the group')
-      .action((topic: string, name: string, third: Third) =>
-        action({ ...command.opts<Run<Options>>(), topic, name, output }, third).catch((error: unknown) => {
-          throw withCommandHint(error, { topic, name })
-        }),
-      )
-  }
-}
-
-/** The broker's hints name HTTP calls. */
-function withCommandHint(error: unknown, { topic, name }: GroupName): unknown {
-  if (!(error instanceof ProblemError)) return error
-  const hints: Readonly<Record<string, string>> = {
-    'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
-    'group-not-found': `To see the groups: synod group list ${topic}`,
-    'group-config-differs': `The mode is fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
-    'not-found': `To see the members: synod group show ${topic} ${name}`,
-    'invalid-offset': `A position is ${POSITIONS}.`,
-    'offset-out-of-range': 'Use a lower offset, or latest.',
-  }
-  const hint = hints[error.problem.code ?? '']
-  return hint === undefined ? error : new ProblemError(error.status, { ...error.problem, hint })
 }
 
 function settingsHelp({ command }: { readonly command: Command }): string {
@@ -106,14 +68,6 @@ function settingsHelp({ command }: { readonly command: Command }): string {
     help.formatItem(name, width, groupSettings.describe(row), help),
   )
   return ['\nSettings:', ...items].join('\n')
-}
-
-function print({ json, output }: Run, result: object, text: string): void {
-  output.line(json === true ? JSON.stringify(result) : text)
-}
-
-function title({ topic, name }: GroupName): string {
-  return `group ${name} of ${topic}`
 }
 
 async function list(
@@ -191,57 +145,6 @@ async function seek(run: Run<{ to: string; partition?: number[]; dryRun?: boolea
   const before = await callJson<GroupStatusJson>(run.url, groupPath(run))
   const result = await callJson<SeekJson>(run.url, groupPath(run, 'seek'), { method: 'POST', json })
   print(run, result, seekText(result, before, dryRun))
-}
-
-async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | true }>): Promise<void> {
-  const action = run.replay === undefined ? 'dismiss' : 'replay'
-  const records = run[action]
-  if (records === undefined) return listParked(run)
-  const hint = `To see the parked records: synod group parked ${run.topic} ${run.name}`
-  const invalid = records === true ? undefined : records.find((record) => !/^\d+@\d+$/.test(record))
-  if (invalid !== undefined)
-    throw new CommandError(
-      EXIT.usage,
-      `'${invalid}' does not name a record. Write PARTITION@OFFSET, such as 0@17.`,
-      { hint },
-    )
-  const request = { method: 'POST', json: records === true ? { all: action } : { [action]: records } }
-  const result = await callJson<{ replayed: number; dismissed: number }>(
-    run.url,
-    groupPath(run, 'parked'),
-    request,
-  )
-  const count = result.replayed + result.dismissed
-  if (records !== true && count === 0)
-    throw new CommandError(
-      EXIT.refused,
-      `Nothing was ${action}ed: ${records.join(', ')} ${records.length === 1 ? 'is' : 'are'} not parked.`,
-      { hint },
-    )
-  print(run, result, `${action === 'replay' ? 'Replayed' : 'Dismissed'} ${countText(count, 'record')}.`)
-  if (records !== true && count < records.length)
-    run.output.note(`${countText(records.length - count, 'record was', 'records were')} not parked.`)
-}
-
-/** Prints records as they arrive, like `synod tail`, because together they may not fit into memory. */
-async function listParked(run: Run): Promise<void> {
-  let count = 0
-  for await (const item of listItems(run.url, groupPath(run, 'parked'))) {
-    count++
-    run.output.line(run.json === true ? item : parkedText(item))
-    await run.output.drained()
-  }
-  if (run.json !== true) run.output.note(`The ${title(run)} has ${countText(count, 'parked record')}.`)
-}
-
-function parkedText(item: string): string {
-  const record = JSON.parse(item) as Omit<ParkedRecord, 'parkedAtMs'> & {
-    parkedAt: string
-    trimmed?: boolean
-  }
-  const content =
-    record.trimmed === true ? `${record.partition}@${record.offset} (trimmed)` : recordText(item)
-  return `${content}\n${outColors.dim(`  parked ${record.parkedAt} ${failureText(record)}`)}`
 }
 
 async function removeMember(run: Run, member: string): Promise<void> {

@@ -14,6 +14,7 @@ export interface Finding {
     | 'cluster'
     | 'network'
     | 'topics'
+    | 'groups'
   readonly level: 'ok' | 'warning' | 'problem'
   readonly sentence: string
   readonly todo?: string

@@ -1,4 +1,9 @@
-import type { GroupPartitionStatus, GroupStatus, GroupSummary } from '../../types/group-status.ts'
+import type {
+  GroupPartitionStatus,
+  GroupStatus,
+  GroupSummary,
+  GroupTotals,
+} from '../../types/group-status.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, NoResponseError } from '../http.ts'
@@ -13,13 +18,25 @@ export interface GroupName {
 // The fields of the API's responses that the commands use.
 
 export type GroupInfoJson = Pick<GroupStatus, 'mode' | 'config'>
-export type GroupSummaryJson = Omit<GroupSummary, 'usedAtMs'> & { readonly usedAt: string }
+export type GroupSummaryJson = Omit<GroupSummary, 'usedAtMs' | 'longestRunning'> & { readonly usedAt: string }
+export interface GroupListJson {
+  readonly items: readonly GroupSummaryJson[]
+  readonly totals: GroupTotals
+  readonly incomplete?: boolean
+}
 export type GroupStatusJson = Omit<
   GroupStatus,
-  'id' | 'coordinator' | 'revision' | 'usedAtMs' | 'partitions'
+  'id' | 'coordinator' | 'revision' | 'usedAtMs' | 'partitions' | 'longestRunning'
 > & {
+  readonly longestRunning?: { readonly record: string; readonly runningMs: number; readonly holder?: string }
   readonly partitions: readonly Omit<GroupPartitionStatus, 'oldestAtMs'>[]
 }
+
+export type RecordJson = Readonly<
+  Record<'partition' | 'offset' | 'attempts', number> &
+    Partial<Record<'trimmed' | 'hidden', boolean>> &
+    Partial<Record<'reason' | 'holder' | 'leasedAt' | 'nextAttemptAt' | 'parkedAt', string>>
+>
 
 export interface SeekJson {
   readonly positions: readonly Readonly<Record<'partition' | 'before' | 'after' | 'records', number>>[]

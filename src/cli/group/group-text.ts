@@ -1,26 +1,46 @@
+import { GROUP_STATE_NAMES, GROUP_STATES } from '../../types/group-status.ts'
 import { countText, durationText, outColors, printable, settingsText, table } from '../output.ts'
 import type { GroupInfoJson, GroupName, GroupStatusJson, GroupSummaryJson, SeekJson } from './group-api.ts'
 
-const BLOCKED_BY = {
-  leased: 'workers hold openMax records. Settle them sooner, or raise openMax',
-  waiting: 'records that wait for a retry have filled openMax. Find out why they fail, or raise openMax',
-  parked: 'parked records have filled openMax. Replay or dismiss them',
-  key: 'records of a busy key have filled openMax. Process that key faster, or raise openMax',
-  shard: 'this and other groups have too many open records together. Dismiss parked records',
-} as const
+const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
 
+/** Sorts by state here, because a group could move between the pages of a list that the broker sorts so. */
 export function listText(groups: readonly GroupSummaryJson[]): string {
-  const rows = groups.map((group) => [
-    group.topic,
-    group.name,
-    modeText(group),
-    group.mode === 'queue' ? '-' : numberText(group.members),
-    numberText(group.lag),
-    group.lag === 0 ? '-' : durationText(group.lagMs),
-    numberText(group.parked),
-    `${durationText(Math.max(0, Date.now() - Date.parse(group.usedAt)))} ago`,
-  ])
-  return table(['topic', 'group', 'mode', 'members', 'lag', 'oldest', 'parked', 'last used'], rows)
+  const rank = ({ verdict }: GroupSummaryJson) => GROUP_STATE_NAMES.indexOf(verdict.state)
+  const rows = groups
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map((group) => [
+      group.topic,
+      group.name,
+      group.mode,
+      stateText(group).toLowerCase(),
+      group.mode === 'queue' ? '-' : numberText(group.members),
+      group.unknownPartitions > 0 ? '?' : numberText(group.lag),
+      group.lagMs === 0 ? '-' : durationText(group.lagMs),
+      ...[group.leased, group.waiting, group.parked].map(numberText),
+      `${durationText(Math.max(0, Date.now() - Date.parse(group.usedAt)))} ago`,
+    ])
+  return table(
+    [
+      'topic',
+      'group',
+      'mode',
+      'state',
+      'members',
+      'lag',
+      'oldest',
+      'running',
+      'waiting',
+      'parked',
+      'last used',
+    ],
+    rows,
+  )
+}
+
+/** A newer broker may name a state that this version does not know. */
+export function stateText({ verdict: { state } }: Pick<GroupSummaryJson, 'verdict'>): string {
+  return GROUP_STATES[state]?.title ?? state
 }
 
 export function statusText(group: GroupStatusJson): string {
@@ -31,10 +51,10 @@ export function statusText(group: GroupStatusJson): string {
     `${durationText(heardMs)} ago`,
   ])
   const sections = [
-    `${outColors.bold(group.name)}  topic ${group.topic}  ${modeText(group)}  ${lagText(group)}\n${configText(group)}`,
+    `${outColors.bold(group.name)}  topic ${group.topic}  ${group.mode}  ${lagText(group)}\n${configText(group)}`,
+    [...stateLines(group)].join('\n'),
     partitionTable(group),
     members.length === 0 ? '' : table(['member', 'partitions', 'leased', 'last heard'], members),
-    [...warnings(group)].map(outColors.yellow).join('\n'),
   ]
   return sections.filter((section) => section !== '').join('\n\n')
 }
@@ -51,7 +71,7 @@ export function pausedText({ topic, name }: GroupName): string {
 
 function lagText({ lag, lagMs, partitions }: GroupStatusJson): string {
   if (partitions.some((each) => each.lag === undefined)) return 'lag unknown: some partitions do not respond'
-  return lag === 0 ? 'up to date' : `${countText(lag, 'record')} and ${durationText(lagMs)} behind`
+  return lag === 0 ? 'no lag' : `${countText(lag, 'record')} and ${durationText(lagMs)} behind`
 }
 
 function partitionTable({ mode, partitions }: GroupStatusJson): string {
@@ -68,38 +88,27 @@ function partitionTable({ mode, partitions }: GroupStatusJson): string {
   return table(['partition', 'next offset', 'high watermark', 'lag', 'leased', 'parked', last], rows)
 }
 
-/** What needs attention, and what to do about it. */
-function* warnings({
-  topic,
-  name,
-  paused,
-  blockedBy,
-  parked,
-  lost,
-  partitions,
-}: GroupStatusJson): Generator<string> {
-  if (paused) yield pausedText({ topic, name })
-  if (blockedBy !== undefined) yield `The group starts no new records: ${BLOCKED_BY[blockedBy]}.`
+/** The verdict, the records behind it, and the commands that help. */
+function* stateLines(group: GroupStatusJson): Generator<string> {
+  const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
+  yield `${COLORS[verdict.level](outColors.bold(`${stateText(group)}.`))} ${verdict.message}`
+  if (longestRunning !== undefined) {
+    const { record, runningMs, holder } = longestRunning
+    yield `Running longest: record ${record}, for ${durationText(runningMs)}${holder === undefined ? '' : ` at ${holder}`}.`
+  }
+  if (paused) yield `To continue: synod group resume ${topic} ${name}`
   for (const { partition, nextOffset, stuck } of partitions) {
     if (stuck === undefined) continue
-    yield `Partition ${partition} is stuck at offset ${nextOffset} ${failureText(stuck)}`
-    yield `  To park such records: synod group set ${topic} ${name} attemptsMax=${Math.min(stuck.attempts, 5)}`
+    const why = stuck.reason === undefined ? '' : `: ${reasonText(stuck.reason)}`
+    yield `Partition ${partition} is stuck at offset ${nextOffset} after ${countText(stuck.attempts, 'attempt')}${why}`
+    yield `  To set the record aside: synod group park ${topic} ${name} ${partition}@${nextOffset}`
   }
-  if (parked > 0)
-    yield `${countText(parked, 'record is', 'records are')} parked. See: synod group parked ${topic} ${name}`
-  if (lost > 0)
-    yield `${countText(lost, 'record was', 'records were')} trimmed before being processed. Check the topic’s retention.`
+  if (waiting + parked > 0) yield `To see why records wait or are parked: synod group errors ${topic} ${name}`
 }
 
-export function failureText({
-  attempts,
-  reason,
-}: {
-  readonly attempts: number
-  readonly reason: string | undefined
-}): string {
-  const why = reason === undefined ? '' : `: ${printable(reason).replaceAll('\n', ' ')}`
-  return `after ${countText(attempts, 'attempt')}${why}`
+/** A reason comes from a worker, so it must not reach the terminal as it is. */
+export function reasonText(reason: string): string {
+  return printable(reason).replaceAll(/[\n\t]/g, ' ')
 }
 
 export function seekText(
@@ -125,10 +134,6 @@ function seekEffect(records: number, { waiting } = { waiting: 0 }): string {
   return `skips ${countText(records, 'record')}${waiting === 0 ? '' : ` and ${countText(waiting, 'waiting record')}`}`
 }
 
-function modeText({ mode, paused }: Pick<GroupSummaryJson, 'mode' | 'paused'>): string {
-  return paused ? `${mode} (paused)` : mode
-}
-
-function numberText(count: number | undefined): string {
+export function numberText(count: number | undefined): string {
   return count?.toLocaleString('en') ?? '?'
 }

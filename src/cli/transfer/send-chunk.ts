@@ -3,7 +3,7 @@ import type { Output } from '../output.ts'
 import { retryFor } from '../retry.ts'
 import { postBatch, topicPath, type Receipt } from '../topic-api.ts'
 import type { Chunk } from './chunks.ts'
-import type { SingleRecord } from './record-line.ts'
+import type { ImportedRecord, SingleRecord } from './record-line.ts'
 
 export interface SendTo {
   readonly url: string
@@ -46,15 +46,24 @@ function knownAlready(error: unknown, { seq, records }: Chunk): number {
   return Math.min(records.length, Math.max(0, expectedSeq - seq))
 }
 
-async function send(chunk: Chunk, to: SendTo): Promise<readonly Receipt[]> {
+function send(chunk: Chunk, to: SendTo): Promise<readonly Receipt[]> {
   const producer = {
     'producer-id': chunk.isChosen ? to.producerIds.chosen : to.producerIds.named,
     'producer-epoch': '0',
     'producer-seq': String(chunk.seq),
   }
+  return sendRecords(chunk.records, to, producer)
+}
+
+/** Sends one request. A record that needs its own must be the only one. */
+export async function sendRecords(
+  records: readonly ImportedRecord[],
+  to: Pick<SendTo, 'url' | 'topic'>,
+  producer: Readonly<Record<string, string>>,
+): Promise<readonly Receipt[]> {
   const texts: string[] = []
-  for (const { body } of chunk.records) {
-    if (typeof body !== 'string') return [await sendSingle(body, chunk.partition, producer, to)]
+  for (const { body, partition } of records) {
+    if (typeof body !== 'string') return [await sendSingle(body, partition, producer, to)]
     texts.push(body)
   }
   return postBatch(to.url, to.topic, texts, producer)
@@ -64,7 +73,7 @@ function sendSingle(
   { query: keyQuery, value, headers }: SingleRecord,
   partition: number,
   producer: Readonly<Record<string, string>>,
-  to: SendTo,
+  to: Pick<SendTo, 'url' | 'topic'>,
 ): Promise<Receipt> {
   const query = new URLSearchParams({ partition: String(partition), ...keyQuery })
   const request = { method: 'POST', headers: { ...headers, ...producer }, body: value }

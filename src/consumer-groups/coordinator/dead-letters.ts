@@ -63,13 +63,13 @@ export class DeadLetters {
     const source = topics.byId(group.topicId)
     if (source === undefined || source.partitions.length < group.partitions.length)
       throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
-    const parked = parkedRecords(group, { after: undefined, limit: BATCH_RECORDS })
+    const parked = parkedRecords(group, BATCH_RECORDS)
     const moves = parked.map(async (record) => {
       const { partition, offset } = record
       try {
         await this.#copy(group, record, source, target)
-        const dismiss = [{ partition, offset }]
-        await leadership.submit({ kind: 'unpark', group: group.id, request: newId(), dismiss })
+        const runs = [[partition, offset, 1] as const]
+        await leadership.submit({ kind: 'act', group: group.id, request: newId(), action: 'dismiss', runs })
       } catch (error) {
         if (!hasCode(error, 'offset-trimmed')) throw error
         const logs = [{ partition, start: error.facts['logStart'] as number }]

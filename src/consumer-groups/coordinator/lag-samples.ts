@@ -12,10 +12,13 @@ interface Sample extends LagSample {
   /** Running totals. Unlike the lag, they do not jump with a seek. */
   readonly appended: number
   readonly done: number
+  readonly failed: number
 }
 
 interface History {
   readonly samples: Sample[]
+  /** The totals when the sampling began. */
+  readonly origin: Pick<Sample, 'done' | 'failed'>
   /** When the group or its topic last changed, or a caller asked for the samples. */
   activeAtMs: number
 }
@@ -56,11 +59,19 @@ export class LagSamples {
     return { appended: perSecond('appended'), done: perSecond('done') }
   }
 
+  /** The attempts that ended in the window of the rates, or since then. */
+  lately(group: Group): { done: number; failed: number } {
+    const history = this.#histories.get(group)
+    const first = history && (history.samples.at(-RATE_INTERVALS - 1) ?? history.origin)
+    const { done, failed } = attemptsOf(group)
+    return { done: done - (first?.done ?? done), failed: failed - (first?.failed ?? failed) }
+  }
+
   #activate(group: Group): History {
     let history = this.#histories.get(group)
     if (history === undefined) {
       if (this.#histories.size === 0) this.#ticker.start((this.#ticker.intervalMs = intervalMs))
-      this.#histories.set(group, (history = { samples: [], activeAtMs: 0 }))
+      this.#histories.set(group, (history = { samples: [], origin: attemptsOf(group), activeAtMs: 0 }))
     }
     history.activeAtMs = this.#leadership.clock.nowMs()
     return history
@@ -95,6 +106,11 @@ export class LagSamples {
       appended += log.end
     }
     const atMs = Math.round(host.wallMs())
-    return { atMs, lag, members: group.members.size, appended, done: group.counters.done }
+    return { atMs, lag, members: group.members.size, appended, ...attemptsOf(group) }
   }
+}
+
+/** An expiry is left out, because it is no sign of a worker. */
+function attemptsOf({ counters: { done, failed } }: Group) {
+  return { done, failed }
 }

@@ -1,6 +1,7 @@
 // Commands carry values from clients, and a command that throws would stop every replica of the shard at every restart.
 // So each replica checks the fields first. It does so by hand, because a schema library costs more than most commands.
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
+import { RECORD_ACTIONS } from '../../types/group-status.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../types/topic.ts'
 import type { Command, Refusal, Run } from './commands.ts'
 
@@ -105,6 +106,7 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
     extend: flag,
     unlessRepeated: flag,
   },
+  act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
   refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
   join: { member, instance: request, isResumed: flag },

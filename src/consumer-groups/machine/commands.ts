@@ -8,7 +8,7 @@ import type {
   Settlement,
 } from '../../types/consumer-groups.ts'
 import type { GroupConfig, GroupMode } from '../../types/group-settings.ts'
-import type { GroupInfo, GroupPosition, RecordId } from '../../types/group-status.ts'
+import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../../types/group-status.ts'
 
 /** Consecutive records of one partition. */
 export type Run = readonly [partition: number, first: number, count: number]
@@ -97,6 +97,14 @@ export interface JoinCommand extends ToGroup<'join'>, MemberInstance {
   readonly isResumed?: boolean | undefined
 }
 
+/** Ignores the records that the action does not apply to. The caller checks that the position of an ordered partition is a record. */
+export interface ActCommand extends ToGroup<'act'> {
+  readonly request: string
+  readonly action: RecordAction
+  readonly runs: readonly Run[]
+}
+
+/** Replaced by `act`. */
 export interface UnparkCommand extends ToGroup<'unpark'> {
   readonly request: string
   readonly replay?: readonly RecordId[] | 'all' | undefined
@@ -131,6 +139,7 @@ export type GroupCommand =
   | DeleteCommand
   | LeaseCommand
   | SettleCommand
+  | ActCommand
   | UnparkCommand
   | LeaveCommand
   | CommitCommand
@@ -182,6 +191,7 @@ export interface Results {
     readonly lost: readonly RecordId[]
     readonly expiresAt: number | undefined
   }
+  act: { readonly changed: number }
   unpark: { readonly replayed: number; readonly dismissed: number }
   join: Empty
   leave: Empty

@@ -4,7 +4,7 @@ import {
   groupConfigProblem,
   groupSettings,
 } from '../../types/group-settings.ts'
-import type { GroupPosition, RecordId } from '../../types/group-status.ts'
+import type { GroupPosition } from '../../types/group-status.ts'
 import type {
   AlterCommand,
   CreateCommand,
@@ -13,17 +13,13 @@ import type {
   RecoverCommand,
   Refusal,
   ResultOf,
-  UnparkCommand,
 } from './commands.ts'
-import { UNTRIED, type OpenRecord } from './open-records.ts'
 import type { OrderedPartitions } from './ordered-partitions.ts'
-import { groupInfo, parkedRecords } from './queries.ts'
+import { groupInfo } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import type { ShardState } from './shard-state.ts'
-import { newGroup, sortedById, type Group, type Partition } from './state.ts'
+import { newGroup, REQUESTS_REMEMBERED, sortedById, type Group, type Partition } from './state.ts'
 
-// A repetition arrives within seconds, so a short memory is enough.
-const REQUESTS_REMEMBERED = 8
 const TOMBSTONES_MAX = 100
 /** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
 const SERIALS_SKIPPED = 1_000_000_000
@@ -118,24 +114,6 @@ export class GroupAdmin {
     this.#modes[partition.group.mode].skipTrimmed(partition)
   }
 
-  unpark(group: Group, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
-    const repeated = group.unparkRequests.find(([known]) => known === request)
-    if (repeated !== undefined) return repeated[1]
-    if (group.mode === 'ordered' && (replay === 'all' || replay.length > 0)) {
-      const detail = 'An ordered group cannot replay parked records, because they would be out of order.'
-      return { error: 'invalid-field', detail, hint: 'Dismiss them, or seek back.' }
-    }
-    const replayed = this.#replaceParked(group, replay, ({ key }) => ({
-      ...UNTRIED,
-      time: this.#state.now,
-      key,
-    }))
-    const result = { replayed, dismissed: this.#replaceParked(group, dismiss, () => undefined) }
-    group.unparkRequests = [...group.unparkRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
-    this.#state.save(group)
-    return result
-  }
-
   /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */
   recover({ topics }: RecoverCommand): void {
     this.#state.serial += SERIALS_SKIPPED
@@ -159,24 +137,6 @@ export class GroupAdmin {
   #truncate(partition: Partition, end: number): void {
     partition.start = Math.min(partition.start, end)
     this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
-  }
-
-  #replaceParked(
-    group: Group,
-    chosen: readonly RecordId[] | 'all',
-    replace: (record: OpenRecord) => OpenRecord | undefined,
-  ): number {
-    let count = 0
-    for (const id of chosen === 'all'
-      ? parkedRecords(group, { after: undefined, limit: Infinity })
-      : chosen) {
-      const partition = group.partitions[id.partition]
-      const record = partition?.records?.get(id.offset)
-      if (partition === undefined || record?.state !== 'parked') continue
-      this.#state.setRecord(partition, id.offset, replace(record))
-      count++
-    }
-    return count
   }
 
   #change(group: Group, command: AlterCommand): Refusal | undefined {

@@ -113,6 +113,30 @@ export class OrderedPartitions {
     this.#state.save(partition)
   }
 
+  /** Ends the delay of the record at the position. Returns false if that record is not waiting. */
+  retryNow(partition: Partition): boolean {
+    if (partition.retryAt === undefined) return partition.attempts > 0 && this.isFree(partition)
+    partition.retryAt = undefined
+    this.#saveAndNotify(partition)
+    return true
+  }
+
+  /** Parks the record at the position, and restarts its holder behind it. Returns false if the record was trimmed. */
+  park(partition: Partition): boolean {
+    const state = this.#state
+    const { group, next, owner, retryAt, reason } = partition
+    if (next < partition.start) return false
+    const delivery = state.deliveries.get(partition.fence)
+    const isRunning =
+      delivery !== undefined || (owner !== undefined && retryAt === undefined && !group.paused)
+    const attempts = partition.attempts + Number(isRunning)
+    if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
+    state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
+    this.raiseFence(partition, 'failed')
+    this.#moveTo(partition, next + 1)
+    return true
+  }
+
   seek(partition: Partition, offset: number): void {
     const delivery = this.#state.deliveries.get(partition.fence)
     if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)

@@ -1,12 +1,6 @@
 // Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
 import { termsOf } from '../../types/group-settings.ts'
-import type {
-  GroupInfo,
-  GroupStatus,
-  MemberStatus,
-  ParkedRecord,
-  RecordId,
-} from '../../types/group-status.ts'
+import type { GroupInfo, GroupStatus, MemberStatus, ParkedRecord } from '../../types/group-status.ts'
 import type { LogRange, MemberInstance } from './commands.ts'
 import { newPartition, sortedPartitions, type Group, type Partition } from './state.ts'
 import type { MemberView, PartitionView } from './views.ts'
@@ -93,15 +87,11 @@ export function partitionView(
 }
 
 /** Sorted by partition, then by offset. */
-export function parkedRecords(
-  group: Group,
-  { after, limit }: { readonly after: RecordId | undefined; readonly limit: number },
-): ParkedRecord[] {
+export function parkedRecords(group: Group, limit: number): ParkedRecord[] {
   const page: ParkedRecord[] = []
-  for (const { index, records } of group.partitions.slice(after?.partition)) {
+  for (const { index, records } of group.partitions) {
     for (const offset of records?.parkedOffsets() ?? []) {
       if (page.length >= limit) return page
-      if (index === after?.partition && offset <= after.offset) continue
       const { attempts, reason, time } = records!.get(offset)!
       page.push({ partition: index, offset, attempts, reason, parkedAtMs: time })
     }

@@ -11,7 +11,7 @@ import {
   leaseEndAt,
   storedReason,
 } from './policy.ts'
-import { recordsOf, verdictsOf, type Outcome } from './runs.ts'
+import { recordsOf, toRuns, verdictsOf, type Outcome } from './runs.ts'
 import type { ShardState } from './shard-state.ts'
 import type { Delivery, Group, Partition } from './state.ts'
 
@@ -40,11 +40,11 @@ export class QueueRecords {
     let settled = 0
     for (const { id, outcome, isNamed } of verdicts) {
       const record = find(group, id)
-      // While a delivery exists, only its own settlements take records from it.
+      // While a delivery exists, only its own settlements and operators take records from it.
       const wasNamedBefore =
         delivery === undefined
           ? record?.delivery === command.delivery && record.isReturned
-          : !isLeasedTo(record, delivery.id)
+          : !isLeasedTo(record, delivery.id) && !wasTaken(delivery, id)
       if (!isNamed && wasNamedBefore) continue
       if (outcome === undefined) remaining.push(id)
       else if (this.settleRecord(group, command.delivery, id, outcome)) settled++
@@ -120,6 +120,37 @@ export class QueueRecords {
     for (const id of this.held(delivery))
       this.retry(group.partitions[id.partition]!, id.offset, find(group, id)!, outcome)
     this.#afterReturns(delivery)
+  }
+
+  /** Parks those of the records that are waiting or leased, and counts them. A worker that finishes one can still acknowledge it. */
+  park(group: Group, records: readonly RecordId[]): number {
+    const state = this.#state
+    const taken = new Map<Delivery, RecordId[]>()
+    let count = 0
+    for (const id of records) {
+      const record = find(group, id)
+      if (record === undefined || record.state === 'parked') continue
+      count++
+      const partition = group.partitions[id.partition]!
+      const isTrimmed = id.offset < partition.start
+      // Without an expiry, no extension revives the record.
+      state.setRecord(
+        partition,
+        id.offset,
+        isTrimmed ? undefined : { ...record, state: 'parked', time: state.wallMs, expiries: 0 },
+      )
+      if (isTrimmed) state.countLost(group, 1)
+      if (record.state !== 'leased') continue
+      const delivery = state.deliveries.get(record.delivery)!
+      if (!taken.has(delivery)) taken.set(delivery, recordsOf(delivery.taken ?? []))
+      taken.get(delivery)!.push(id)
+    }
+    for (const [delivery, ids] of taken) {
+      delivery.taken = toRuns(ids)
+      state.save(delivery)
+    }
+    for (const delivery of taken.keys()) this.#afterReturns(delivery)
+    return count
   }
 
   /** Ends an unsuccessful lease of a record. */
@@ -242,6 +273,12 @@ export class QueueRecords {
 
 function find(group: Group, { partition, offset }: RecordId): OpenRecord | undefined {
   return group.partitions[partition]?.records?.get(offset)
+}
+
+function wasTaken({ taken = [] }: Delivery, { partition, offset }: RecordId): boolean {
+  return taken.some(
+    ([index, first, count]) => index === partition && offset >= first && offset < first + count,
+  )
 }
 
 function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {

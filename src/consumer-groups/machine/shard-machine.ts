@@ -23,6 +23,7 @@ import { isExhausted, unavailable } from './policy.ts'
 import { largestBacklog } from './queries.ts'
 import { QueueLeases } from './queue-leases.ts'
 import { QueueRecords } from './queue-records.ts'
+import { RecordActions } from './record-actions.ts'
 import { ShardRows } from './rows.ts'
 import { appendToRuns } from './runs.ts'
 import { ShardState } from './shard-state.ts'
@@ -56,6 +57,7 @@ function assemble(stored: readonly Row[]) {
     backlogs,
     rows: new ShardRows(state, stored),
     admin: new GroupAdmin(state, { queue, ordered: partitions }),
+    actions: new RecordActions(state, queue, partitions),
     membership: new Membership(state, partitions),
     leases: { queue: new QueueLeases(state, backlogs), ordered },
     deliveries: { queue, ordered },
@@ -202,7 +204,9 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       case 'delete':
         return admin.delete(group, command)
       case 'unpark':
-        return admin.unpark(group, command)
+        return this.#parts.actions.unpark(group, command)
+      case 'act':
+        return this.#parts.actions.act(group, command)
       case 'refill':
         backlogs.refill(group, command)
         return {}

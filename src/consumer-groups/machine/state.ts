@@ -6,6 +6,9 @@ import type { Results, Run } from './commands.ts'
 import type { OpenRecords } from './open-records.ts'
 import type { FenceCause, GroupCounters } from './views.ts'
 
+/** A repetition arrives within seconds, so a short memory is enough. */
+export const REQUESTS_REMEMBERED = 8
+
 export interface Group {
   readonly kind: 'group'
   readonly id: number
@@ -18,7 +21,7 @@ export interface Group {
   revision: number
   /** The most recent changes, to recognise repetitions. */
   alterRequests: readonly string[]
-  unparkRequests: readonly (readonly [request: string, result: Results['unpark']])[]
+  actRequests: readonly (readonly [request: string, result: Results['act' | 'unpark']])[]
   /** Records that were trimmed before they were acknowledged. */
   lost: number
   /** The partition that the next lease tries first. */
@@ -126,6 +129,8 @@ export interface Delivery {
   expiresAt: number
   /** Its lease command came again, so more than one call may have handed it to the client. */
   wasRepeated?: true | undefined
+  /** The records that an operator took away. The worker still counts them as its own. */
+  taken?: readonly Run[] | undefined
 }
 
 /** Each has a row of its own. */
@@ -145,7 +150,7 @@ export function newGroup(
     paused: false,
     revision: 1,
     alterRequests: [],
-    unparkRequests: [],
+    actRequests: [],
     lost: 0,
     turn: 0,
     usedAtMs: fields.usedAtMs,

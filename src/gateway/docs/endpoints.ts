@@ -20,7 +20,8 @@ import { jsonResponse, problems, textResponse } from '../api/responses.ts'
 import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
 import { GROUP_ENDPOINTS } from '../groups/groups.ts'
 import { LAG_ENDPOINT } from '../groups/lag.ts'
-import { PARKED_ENDPOINTS } from '../groups/parked.ts'
+import { ACTION_ENDPOINTS } from '../groups/record-actions.ts'
+import { GROUP_RECORD_ENDPOINTS } from '../groups/record-list.ts'
 import { SEEK_ENDPOINT } from '../groups/seek.ts'
 import { WORKER_ENDPOINTS } from '../groups/worker-endpoints.ts'
 import { PRODUCE_ENDPOINTS } from '../produce/endpoints.ts'
@@ -46,7 +47,8 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...GROUP_ENDPOINTS,
   LAG_ENDPOINT,
   SEEK_ENDPOINT,
-  ...PARKED_ENDPOINTS,
+  ...GROUP_RECORD_ENDPOINTS,
+  ...ACTION_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   STOP_CHECK_ENDPOINT,
   HEALTH_ENDPOINT,

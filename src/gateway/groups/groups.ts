@@ -1,8 +1,9 @@
-import type { z } from '@hono/zod-openapi'
+import { z } from '@hono/zod-openapi'
 
 import { authorize } from '../../access/requirements.ts'
 import { rejectInternalTopic, configError } from '../../errors.ts'
 import type { GroupConfig } from '../../types/group-settings.ts'
+import type { GroupState } from '../../types/group-status.ts'
 import type { ChangeOf } from '../../types/settings.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Endpoint } from '../api/endpoint.ts'
@@ -45,8 +46,21 @@ import { groupInfoJson, groupStatusJson, groupSummaryJson } from './to-json.ts'
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
 const GROUP_CHANGE = { config: { attemptsMax: 10 } }
-/** topic/group */
-const PAGE_KEY = /^[\w.-]+\/[\w.-]+$/
+const PAGE_KEYS = {
+  /** topic/group */
+  name: /^[\w.-]+\/[\w.-]+$/,
+  /** topic/group/state */
+  state: /^[\w.-]+\/[\w.-]+\/[a-z-]+$/,
+}
+
+const groupListQuery = listQuery.extend({
+  sort: z
+    .enum(['name', 'state'])
+    .optional()
+    .describe(
+      '`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.',
+    ),
+})
 
 export const GROUP_ENDPOINTS: readonly Endpoint[] = [
   honoEndpoint({
@@ -59,7 +73,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       summary: 'List the consumer groups of all topics',
       description:
         'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
-      request: { query: listQuery },
+      request: { query: groupListQuery },
       responses: {
         200: jsonResponse('A page of groups.', groupListSchema),
         ...problems('invalid-cursor', ...UNREACHABLE),
@@ -76,7 +90,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       access: 'see-topic',
       summary: 'List the consumer groups of a topic',
       description: 'Lists the groups that the caller may see, sorted by name.',
-      request: { params: topicParams, query: listQuery },
+      request: { params: topicParams, query: groupListQuery },
       responses: {
         200: jsonResponse('A page of groups.', groupListSchema),
         ...problems(...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE),
@@ -128,8 +142,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       tags: ['groups'],
       access: 'see-group',
       summary: 'Show a consumer group with its lag, members and partitions',
-      description:
-        'If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.',
+      description: '`verdict` says whether the group needs attention, and why.',
       request: { params: groupParams },
       responses: {
         200: jsonResponse('The group.', groupStatusSchema, etagHeaders),
@@ -222,24 +235,35 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
 ]
 
 async function list(
-  { ports, principal }: RequestContext,
+  { ports, principal, meter }: RequestContext,
   topic: Topic | undefined,
-  query: z.infer<typeof listQuery>,
+  query: z.infer<typeof groupListQuery>,
 ) {
-  const { prefix = '', limit = LIST_LIMIT.default, pageToken } = query
-  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split('/')
-  const after = key && { topic: key[0]!, name: key[1]! }
-  const { groups: found, isIncomplete } = await ports.groups.list({
+  const { prefix = '', limit = LIST_LIMIT.default, pageToken, sort = 'name' } = query
+  const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEYS[sort]).split('/')
+  const after = key && { topic: key[0]!, name: key[1]!, state: key[2] as GroupState | undefined }
+  const {
+    groups: found,
+    isIncomplete,
+    totals,
+  } = await ports.groups.list({
     topic,
     prefix,
+    sort,
     after,
     limit: limit + 1,
     grants: principal.grants,
   })
-  const nextPageToken = pageTokenAfter(found, limit, (group) => `${group.topic}/${group.name}`)
+  meter.payScan(totals?.groups ?? 0)
+  const nextPageToken = pageTokenAfter(
+    found,
+    limit,
+    (group) => `${group.topic}/${group.name}${sort === 'state' ? `/${group.verdict.state}` : ''}`,
+  )
   return {
     items: found.slice(0, limit).map(groupSummaryJson),
     nextPageToken,
+    totals,
     incomplete: isIncomplete || undefined,
   }
 }

@@ -1,7 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
 import { groupSettings } from '../../types/group-settings.ts'
-import { groupModeSchema, groupNameSchema, memberNameSchema, positionShape } from '../api/group-schemas.ts'
+import { GROUP_STATE_NAMES, RECORD_STATES } from '../../types/group-status.ts'
+import {
+  groupModeSchema,
+  groupNameSchema,
+  memberNameSchema,
+  positionShape,
+  recordIdSchema,
+} from '../api/group-schemas.ts'
 import {
   brokerIdSchema,
   count,
@@ -41,10 +48,30 @@ const definitionShape = {
   id: z.string().describe('Changes if the group is deleted and created again.'),
   config: z.object(configShape).openapi('GroupConfig'),
 }
+const verdictSchema = z
+  .object({
+    state: z
+      .enum(GROUP_STATE_NAMES)
+      .describe('The manual explains each state. Later versions may add others.'),
+    level: z.enum(['ok', 'warning', 'problem']).describe('Whether someone should look, or must act.'),
+    message: z.string().describe('What is going on, and what to do. The wording may change.'),
+  })
+  .openapi('GroupVerdict')
 const progressShape = {
+  verdict: verdictSchema,
   lag: count('Retained records that are neither acknowledged nor parked.'),
   lagMs: count('The age of the oldest record that counts as lag, or 0.'),
-  parked: count('Records that have used up their attempts.'),
+  leased: count('Records that are running. Of a member, only the first in each partition counts.'),
+  waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),
+  parked: count('Records that have used up their attempts, or that were parked on purpose.'),
+  longestRunning: z
+    .object({
+      record: recordIdSchema,
+      runningMs: count('The time since the record was leased.'),
+      holder: z.string().optional().describe('The name of its worker, if that gave one.'),
+    })
+    .openapi('RunningRecord', { description: 'Omitted for members, which report only positions.' })
+    .optional(),
   unknownPartitions: count('Partitions that `lag` omits, because none of their replicas responded.'),
   stuckPartitions: count('Ordered partitions that wait for a failing record.'),
   fetches: count('Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.'),
@@ -81,6 +108,14 @@ export const groupSummarySchema = z
 
 export const groupListSchema = listSchema(groupSummarySchema)
   .extend({
+    totals: z
+      .object({
+        groups: count('The number of groups.'),
+        problems: count('Those whose verdict has the level `problem`.'),
+        warnings: count('Those whose verdict has the level `warning`.'),
+      })
+      .openapi('GroupTotals', { description: 'Of all pages. Present with `sort=state`.' })
+      .optional(),
     incomplete: z
       .boolean()
       .optional()
@@ -98,6 +133,17 @@ const memberSchema = z
     heardMs: count('The time since the member’s lease was last renewed.'),
   })
   .openapi('GroupMember')
+
+export const recordStateSchema = z.enum(RECORD_STATES).openapi({
+  description: '`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.',
+  example: 'waiting',
+})
+
+export const ERROR_CHARS_MAX = 1_000
+export const errorSchema = z
+  .string()
+  .max(ERROR_CHARS_MAX)
+  .describe('Only records whose last failure had this reason, or one that differs only in ids and numbers.')
 
 export const failuresShape = {
   attempts: count('How often the record was tried.'),
@@ -121,7 +167,7 @@ const groupPartitionSchema = z
       })
       .optional(),
     leased: count('Records that queue workers or HTTP workers hold. Members report theirs in `members`.'),
-    waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),
+    waiting: progressShape.waiting,
     parked: progressShape.parked,
   })
   .openapi('GroupPartition')

@@ -2,6 +2,7 @@ import type { z } from '@hono/zod-openapi'
 
 import type { GroupInfo, GroupStatus, GroupSummary } from '../../types/group-status.ts'
 import type { Topic } from '../../types/topic.ts'
+import { recordIdText } from '../records/group-fields.ts'
 import { timeText } from '../records/timestamp.ts'
 import type { groupInfoSchema, groupStatusSchema, groupSummarySchema } from './schemas.ts'
 
@@ -41,10 +42,19 @@ function definitionJson(topic: string, { name, id, mode, config, paused }: Omit<
 function progressJson(group: Omit<GroupSummary, 'members'>) {
   const { lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAtMs } =
     group
+  const { verdict, leased, waiting, longestRunning: longest } = group
   return {
+    verdict,
     lag,
     lagMs,
+    leased,
+    waiting,
     parked,
+    longestRunning: longest && {
+      record: recordIdText(longest),
+      runningMs: longest.runningMs,
+      holder: longest.holder,
+    },
     unknownPartitions,
     stuckPartitions,
     fetches,

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import type { Meter } from '../../limits/meter.ts'
 import type { AccessRule } from './caller.ts'
 
-const READING_RULES: readonly AccessRule[] = ['read', 'consume', 'read-parked']
+const READING_RULES: readonly AccessRule[] = ['read', 'consume']
 
 /** The parts of an endpoint that decide which limits apply to it. */
 interface Metered {

@@ -24,10 +24,10 @@ test('synod group', async (t) => {
     await assert.rejects(run(`create ${name} g --config retryMs=8`), { hint: /synod group set/ })
     assert.match(
       await run(`set ${name} g leaseMs=9000 attemptsMax=null`),
-      /leaseMs=9000 +attemptsMax=null +retryMs=7/,
+      /leaseMs=9000 .*attemptsMax=null +retryMs=7/,
     )
     await run(`pause ${name} g`)
-    assert.match(await run(`list ${name}`), /g +queue \(paused\) +- +2 /)
+    assert.match(await run(`list ${name}`), /g +queue +paused +- +2 /)
     assert.match(await run(`show ${name} g`), /2 records and .* behind.*synod group resume/s)
     await run(`resume ${name} g`)
     assert.equal(JSON.parse(await run('list --json')).groups[0].paused, false)
@@ -42,8 +42,8 @@ test('synod group', async (t) => {
     await assert.rejects(run(`show g ${name}`), { hint: /topic first/ })
     await assert.rejects(run(`set ${name} g mode=ordered`), { exitCode: 64, hint: /--mode ordered/ })
     await assert.rejects(run(`set ${name} g leaseMs=10s`), { exitCode: 64, hint: /milliseconds/ })
-    await assert.rejects(run(`parked ${name} g --replay 6`), { exitCode: 64, message: /PARTITION@OFFSET/ })
-    await assert.rejects(run(`parked ${name} g --replay 0@99`), {
+    await assert.rejects(run(`replay ${name} g 6`), { exitCode: 64, message: /PARTITION@OFFSET/ })
+    await assert.rejects(run(`replay ${name} g 0@99`), {
       exitCode: 1,
       message: /0@99 is not parked/,
     })
@@ -79,12 +79,8 @@ test('synod group', async (t) => {
       assert.match(text, /after 1 attempt: \\x1b\[2J\n.*101 parked records/)
       assert.equal((await run(`parked ${name} g --json`)).split('\n').length, 101)
       assert.match(await run(`seek ${name} g --to latest --dry-run`), /same position/)
-      await assert.rejects(run(`parked ${name} g --replay --dismiss`), /cannot be used with/)
-      assert.equal(
-        await run(`parked ${name} g --replay 0@1 0@999`),
-        'Replayed 1 record.\n1 record was not parked.',
-      )
-      assert.equal(await run(`parked ${name} g --dismiss`), 'Dismissed 100 records.')
+      assert.equal(await run(`replay ${name} g 0@1 0@999`), 'Replayed 1 record.\n1 record was not parked.')
+      assert.equal(await run(`dismiss ${name} g --all`), 'Dismissed 100 records.')
     },
   )
 
@@ -93,6 +89,7 @@ test('synod group', async (t) => {
     let last = await fetch()
     for (let count = 0; count < 3; count++) last = await fetch(`failed=${last.delivery}&reason=broken`)
     assert.match(await run(`show ${name} g`), /Partition 0 is stuck at offset 0 after 3 attempts: broken/)
+    assert.match(await run('list'), new RegExp(`^topic .*\\n${name} +g +ordered +stuck`))
   })
 
   await t.test('shows and removes a member', async () => {

@@ -8,6 +8,7 @@ import { OrderedPartitions } from '../../../src/consumer-groups/machine/ordered-
 import { unreadCount } from '../../../src/consumer-groups/machine/policy.ts'
 import { QueueLeases } from '../../../src/consumer-groups/machine/queue-leases.ts'
 import { QueueRecords } from '../../../src/consumer-groups/machine/queue-records.ts'
+import { RecordActions } from '../../../src/consumer-groups/machine/record-actions.ts'
 import { ShardMachine } from '../../../src/consumer-groups/machine/shard-machine.ts'
 import { ShardState } from '../../../src/consumer-groups/machine/shard-state.ts'
 import { replaced } from '../../support/simulation/mutant.ts'
@@ -38,6 +39,26 @@ export const MUTANTS: Record<string, Install> = {
     grow(group, count)
     for (const partition of group.partitions.slice(length)) partition.next = 8
   }),
+  'a repeated action is applied again': around(RecordActions, 'act', (act, group, command) => {
+    group.actRequests = []
+    return act(group, command)
+  }),
+  'a record that an operator parks keeps its fence': around(OrderedPartitions, 'park', (park, partition) => {
+    const { fence } = partition
+    const isParked = park(partition)
+    partition.fence = fence
+    return isParked
+  }),
+  'an operator cannot end the delay of an ordered record': around(OrderedPartitions, 'retryNow', () => true),
+  'a worker does not learn that an operator has parked its record': around(
+    QueueRecords,
+    'park',
+    (park, group, ids) => {
+      const count = park(group, ids)
+      for (const delivery of group.deliveries.values()) delivery.taken = undefined
+      return count
+    },
+  ),
   'trims are ignored': around(GroupAdmin, 'trim', () => {}),
   'a restore forgets attempts': around(ShardMachine, 'restore', function (restore, rows) {
     restore(rows)

@@ -86,6 +86,14 @@ export class NaivePartition {
     return this.expiries >= 2 || isLastRetry || this.#suspects.includes(this.next)
   }
 
+  /** An operator parks the record at the position. Its holder may go on working, but nothing that it sends counts. */
+  park(): void {
+    if (this.next < this.start) return
+    this.fence = undefined
+    this.parked.push(this.next)
+    this.#moveTo(this.next + 1)
+  }
+
   seek(next: number): void {
     this.fence = undefined
     this.parked = this.parked.filter((offset) => offset < next)

@@ -2,7 +2,7 @@ import type { LogRange } from '../../../src/consumer-groups/machine/commands.ts'
 import { backoffMs } from '../../../src/consumer-groups/machine/policy.ts'
 import { toRuns, type Outcome } from '../../../src/consumer-groups/machine/runs.ts'
 import type { GroupConfig } from '../../../src/types/group-settings.ts'
-import type { RecordId } from '../../../src/types/group-status.ts'
+import { RECORD_ACTIONS, type RecordAction, type RecordId } from '../../../src/types/group-status.ts'
 
 interface NaiveRecord extends RecordId {
   readonly key: number | null
@@ -155,9 +155,18 @@ export class NaiveQueue {
     return true
   }
 
-  unpark(how: 'replay' | 'dismiss'): void {
-    for (const record of this.inState('parked'))
-      Object.assign(record, FRESH, { state: how === 'replay' ? 'waiting' : 'closed', until: this.#now })
+  /** Returns the number of records that the action applies to. */
+  act(action: RecordAction, ids: readonly RecordId[]): number {
+    const records = this.inState(...RECORD_ACTIONS[action]).filter((record) =>
+      ids.some(({ partition, offset }) => partition === record.partition && offset === record.offset),
+    )
+    for (const record of records) {
+      if (action === 'retry') record.until = Math.min(record.until, this.#now)
+      else if (action === 'park') Object.assign(record, { state: 'parked', expiries: 0 })
+      else
+        Object.assign(record, FRESH, { state: action === 'replay' ? 'waiting' : 'closed', until: this.#now })
+    }
+    return records.length
   }
 
   applyTrimsAndSeeks(): void {

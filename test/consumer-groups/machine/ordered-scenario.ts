@@ -261,8 +261,13 @@ export class OrderedScenario {
     const partition = random.integer(this.#naive.length)
     const naive = this.#naive[partition]!
     const offset = random.integer(naive.next + 4)
-    const action = random.pick(['seek', 'trim', 'grow', 'configure'] as const)
-    if (action === 'seek') {
+    const action = random.pick(['seek', 'trim', 'grow', 'configure', 'retry', 'park'] as const)
+    if (action === 'retry' || action === 'park') {
+      const target = random.pick([naive.next, naive.next, offset])
+      group.send({ kind: 'act', request: group.newRequest(), action, runs: [[partition, target, 1]] })
+      if (target === naive.next && action === 'park') naive.park()
+      else if (target === naive.next) naive.retryAt = 0
+    } else if (action === 'seek') {
       group.seek(partition, offset)
       naive.seek(offset)
     } else if (action === 'trim') {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import type { AlterCommand, Lease } from '../../../src/consumer-groups/machine/commands.ts'
-import { recordsOf } from '../../../src/consumer-groups/machine/runs.ts'
+import type { ActCommand, AlterCommand, Lease } from '../../../src/consumer-groups/machine/commands.ts'
+import { recordsOf, toRuns } from '../../../src/consumer-groups/machine/runs.ts'
 import type { Backlog } from '../../../src/consumer-groups/machine/state.ts'
 import { pluck, upTo } from '../../support/lists.ts'
 import type { Random } from '../../support/random.ts'
@@ -17,6 +17,8 @@ export class QueueScenario {
   readonly #naive: NaiveQueue
   readonly #leases: (Lease & { request: string })[] = []
   readonly #seeks: Partial<AlterCommand>[] = []
+  readonly #taken: (readonly [delivery: number, record: string])[] = []
+  #lastAct: { command: Omit<ActCommand, 'kind' | 'group'>; changed: number } | undefined
 
   #hasCut = false
 
@@ -49,6 +51,7 @@ export class QueueScenario {
     if (random.chance(0.15)) this.#administer()
     else if (this.#backlogs.length > 0 && random.chance(0.3)) this.#refill()
     else if (random.chance(0.5)) this.#lease()
+    else if (random.chance(0.3)) this.#extend()
     else this.#settle()
     this.#naive.applyTrimsAndSeeks()
   }
@@ -127,12 +130,26 @@ export class QueueScenario {
     assert.equal(expiresAt !== undefined, how.extend === true && naive.extend(lease.delivery, rest, isLive))
   }
 
+  /** A worker that is still busy, and may be late. It must learn of the records that an operator has taken from it. */
+  #extend(): void {
+    if (this.#leases.length === 0) return
+    const lease = this.#random.pick(this.#leases.slice(-8))
+    const naive = this.#naive
+    const isLive = naive.held(lease.delivery).length > 0
+    const { lost, expiresAt } = this.#group.settle(lease, { extend: true })
+    const isExtended = naive.extend(lease.delivery, recordsOf(lease.runs), isLive)
+    if (!isLive && isExtended) lease.request += ' revived'
+    assert.equal(expiresAt, isExtended ? naive.held(lease.delivery)[0]!.until : undefined)
+    for (const [delivery, id] of this.#taken)
+      if (isLive && delivery === lease.delivery) assert.ok(text(lost).split(' ').includes(id))
+  }
+
   #administer(): void {
     const random = this.#random
     const group = this.#group
     const { partition, start, end } = random.pick(group.logs)
     const naive = this.#naive.partitions[partition]!
-    const action = random.pick(['seek', 'repeat', 'trim', 'grow', 'replay', 'dismiss'] as const)
+    const action = random.pick(['seek', 'repeat', 'trim', 'grow', 'act', 'act', 'act'] as const)
     if (action === 'seek') {
       const nextOffset = random.integer(end + 1)
       this.#naive.seek(partition, nextOffset)
@@ -147,10 +164,22 @@ export class QueueScenario {
     else if (action === 'trim')
       group.trim(partition, (naive.start = Math.min(end, start + random.integer(9))))
     else if (action === 'grow') this.#addPartition()
-    else {
-      group.send({ kind: 'unpark', request: group.newRequest(), [action]: 'all' })
-      this.#naive.unpark(action)
-    }
+    else this.#act()
+  }
+
+  /** An operator acts on some open records, or an earlier action arrives again. */
+  #act(): void {
+    const random = this.#random
+    const repeated = random.chance(0.3) ? this.#lastAct : undefined
+    const action = random.pick(['retry', 'park', 'replay', 'dismiss'] as const)
+    const ids = this.#naive.inState('leased', 'waiting', 'parked').filter(() => random.chance(0.5))
+    const command = repeated?.command ?? { request: this.#group.newRequest(), action, runs: toRuns(ids) }
+    for (const record of ids)
+      if (repeated === undefined && action === 'park' && record.state === 'leased')
+        this.#taken.push([record.holder!, text([record])])
+    const changed = repeated?.changed ?? this.#naive.act(action, ids)
+    assert.deepEqual(this.#group.send({ kind: 'act', ...command }), { changed })
+    this.#lastAct = { command, changed }
   }
 
   #addPartition(): void {

@@ -179,7 +179,7 @@ test('parked records keep a short reason, and can be listed, replayed and dismis
     reason: '€'.repeat(66),
     parkedAtMs: EPOCH_MS + 7,
   })
-  assert.equal(text(parkedRecords(group.state, { after: first, limit: 2 })), '0@1 1@0')
+  assert.equal(text(parkedRecords(group.state, 3)), '0@0 0@1 1@0')
 
   const unpark = { kind: 'unpark', request: 'u', replay: [first], dismiss: 'all' } as const
   assert.deepEqual(group.send(unpark), { replayed: 1, dismissed: 3 })
@@ -296,6 +296,6 @@ for (const [direction, target, parked, leased] of [
     const nack = [0, 2].map((offset) => ({ partition: 0, offset }))
     group.settle(lease, { nack, rest: { as: 'released' } })
     group.seek(0, target)
-    assert.equal(text(parkedRecords(group.state, { after: undefined, limit: 9 })), parked)
+    assert.equal(text(parkedRecords(group.state, 9)), parked)
     assert.equal(text(group.lease()), leased)
   })

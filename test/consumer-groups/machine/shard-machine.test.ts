@@ -219,6 +219,7 @@ for (const mode of ['queue', 'ordered'] as const)
         extend: true,
       },
       { ...to, kind: 'settle', delivery, runs, release: [[1, 2, 1]], ...ALL_FAILED },
+      { ...to, kind: 'act', action: 'park', runs: [[0, 0, 1]] },
       { ...to, kind: 'unpark', replay: [], dismiss: [{ partition: 0, offset: 0 }] },
       { ...to, kind: 'join', ...member },
       { ...to, kind: 'leave', members: [member], why: 'removed', silentMs: 1 },

@@ -136,7 +136,7 @@ export class TestGroup {
   }
 
   get parked() {
-    return parkedRecords(this.state, { after: undefined, limit: Infinity })
+    return parkedRecords(this.state, Infinity)
   }
 
   /** The partitions of each member. */

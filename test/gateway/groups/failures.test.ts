@@ -5,6 +5,7 @@ import { test, type TestContext } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
 import type { GatewayOptions } from '../../../src/gateway/options.ts'
 import type { ConsumerGroups, Fetched, Settlement } from '../../../src/types/consumer-groups.ts'
+import type { ParkedRecord } from '../../../src/types/group-status.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fakePorts } from '../fakes.ts'
 import { fields, openGateway, problem, rawConnection } from '../support/open-gateway.ts'
@@ -97,9 +98,13 @@ test('Synod-Lost stays short, and the body lists all lost records', async (t) =>
   assert.equal(body.lost.length, 1_000)
 })
 
+const listing = (parked: ParkedRecord) => ({
+  records: () => Promise.resolve({ records: [{ ...parked, state: 'parked' as const }], total: 1, open: 1 }),
+})
+
 test('a parked record that was trimmed is listed without content', async (t) => {
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad' }
-  const { api, ports } = await open(t, { parked: () => Promise.resolve([{ ...parked, parkedAtMs: 0 }]) })
+  const { api, ports } = await open(t, listing({ ...parked, parkedAtMs: 0 }))
   t.mock.method(ports.log, 'read', () =>
     Promise.reject(new SynodError('offset-trimmed', 'Trimmed.', { facts: { logStart: 1 } })),
   )
@@ -112,7 +117,7 @@ test('a parked record that was trimmed is listed without content', async (t) => 
 
 test('a parked record that cannot be read yet is not reported as trimmed', async (t) => {
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad', parkedAtMs: 0 }
-  const { api, ports } = await open(t, { parked: () => Promise.resolve([parked]) })
+  const { api, ports } = await open(t, listing(parked))
   t.mock.method(ports.log, 'read', () => Promise.resolve({ batches: [], logStart: 0, highWatermark: 1 }))
   await api.get(`${GROUP}/parked`).expect(problem('replica-behind'))
 })

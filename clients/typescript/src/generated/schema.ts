@@ -449,7 +449,7 @@ export interface paths {
         };
         /**
          * Show a consumer group with its lag, members and partitions
-         * @description If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         * @description `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
          */
         get: operations["getGroup"];
         /**
@@ -532,6 +532,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/groups/{group}/records": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the records that are running, waiting or parked
+         * @description Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["listGroupRecords"];
+        put?: never;
+        /**
+         * Retry, park, replay or dismiss records
+         * @description Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+         */
+        post: operations["changeGroupRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/topics/{topic}/groups/{group}/parked": {
         parameters: {
             query?: never;
@@ -540,16 +564,36 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List the records that have used up their attempts
-         * @description Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+         * List the parked records
+         * @description Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
          */
         get: operations["listParkedRecords"];
         put?: never;
         /**
          * Replay or dismiss parked records
-         * @description Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+         * @description Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
          */
         post: operations["unparkRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/errors": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Count the running, waiting or parked records by their last error
+         * @description Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+         */
+        get: operations["listGroupErrors"];
+        put?: never;
+        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -3429,6 +3473,7 @@ export interface components {
             items: components["schemas"]["GroupSummary"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
+            totals?: components["schemas"]["GroupTotals"];
             /** @description `true` if groups may be missing from this page, because the brokers that store them are unavailable. */
             incomplete?: boolean;
         };
@@ -3451,6 +3496,7 @@ export interface components {
              * @description The members of an ordered group. HTTP workers and queue workers are not members.
              */
             members: number;
+            verdict: components["schemas"]["GroupVerdict"];
             /**
              * Format: int64
              * @description Retained records that are neither acknowledged nor parked.
@@ -3463,9 +3509,20 @@ export interface components {
             lagMs: number;
             /**
              * Format: int64
-             * @description Records that have used up their attempts.
+             * @description Records that are running. Of a member, only the first in each partition counts.
+             */
+            leased: number;
+            /**
+             * Format: int64
+             * @description Records that wait for a retry, or for an earlier record with the same key.
+             */
+            waiting: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts, or that were parked on purpose.
              */
             parked: number;
+            longestRunning?: components["schemas"]["RunningRecord"];
             /**
              * Format: int64
              * @description Partitions that `lag` omits, because none of their replicas responded.
@@ -3494,12 +3551,59 @@ export interface components {
              */
             usedAt: string;
         };
+        GroupVerdict: {
+            /**
+             * @description The manual explains each state. Later versions may add others.
+             * @enum {string}
+             */
+            state: "unknown" | "stuck" | "blocked" | "failing" | "stalled" | "no-workers" | "falling-behind" | "long-running" | "parked" | "retrying" | "paused" | "limited" | "behind" | "catching-up" | "working" | "up-to-date";
+            /**
+             * @description Whether someone should look, or must act.
+             * @enum {string}
+             */
+            level: "ok" | "warning" | "problem";
+            /** @description What is going on, and what to do. The wording may change. */
+            message: string;
+        };
+        /** @description Omitted for members, which report only positions. */
+        RunningRecord: {
+            /**
+             * @description A record, as partition@offset.
+             * @example 0@17
+             */
+            record: string;
+            /**
+             * Format: int64
+             * @description The time since the record was leased.
+             */
+            runningMs: number;
+            /** @description The name of its worker, if that gave one. */
+            holder?: string;
+        };
         /** @description Averages of the last 30 seconds. Omitted unless the lag of the group is being sampled. */
         GroupRates: {
             /** @description Records per second that the topic received. */
             appended: number;
             /** @description Records per second that the group acknowledged. */
             done: number;
+        };
+        /** @description Of all pages. Present with `sort=state`. */
+        GroupTotals: {
+            /**
+             * Format: int64
+             * @description The number of groups.
+             */
+            groups: number;
+            /**
+             * Format: int64
+             * @description Those whose verdict has the level `problem`.
+             */
+            problems: number;
+            /**
+             * Format: int64
+             * @description Those whose verdict has the level `warning`.
+             */
+            warnings: number;
         };
         GroupInfo: {
             /**
@@ -3654,6 +3758,7 @@ export interface components {
             /** @description Changes if the group is deleted and created again. */
             id: string;
             config: components["schemas"]["GroupConfig"];
+            verdict: components["schemas"]["GroupVerdict"];
             /**
              * Format: int64
              * @description Retained records that are neither acknowledged nor parked.
@@ -3666,9 +3771,20 @@ export interface components {
             lagMs: number;
             /**
              * Format: int64
-             * @description Records that have used up their attempts.
+             * @description Records that are running. Of a member, only the first in each partition counts.
+             */
+            leased: number;
+            /**
+             * Format: int64
+             * @description Records that wait for a retry, or for an earlier record with the same key.
+             */
+            waiting: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts, or that were parked on purpose.
              */
             parked: number;
+            longestRunning?: components["schemas"]["RunningRecord"];
             /**
              * Format: int64
              * @description Partitions that `lag` omits, because none of their replicas responded.
@@ -3780,7 +3896,7 @@ export interface components {
             waiting: number;
             /**
              * Format: int64
-             * @description Records that have used up their attempts.
+             * @description Records that have used up their attempts, or that were parked on purpose.
              */
             parked: number;
         };
@@ -3864,12 +3980,17 @@ export interface components {
             /** @description Show the result, but change nothing. */
             dryRun?: boolean;
         };
-        ParkedRecordList: {
-            items: components["schemas"]["ParkedRecord"][];
+        UnfinishedRecordList: {
+            items: components["schemas"]["UnfinishedRecord"][];
             /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
+            /**
+             * Format: int64
+             * @description The records on all pages.
+             */
+            total: number;
         };
-        ParkedRecord: {
+        UnfinishedRecord: {
             /**
              * @description The name of a topic.
              * @example orders
@@ -3917,6 +4038,8 @@ export interface components {
             };
             /** @description The topic no longer has the record, so its timestamp and content are omitted. */
             trimmed?: boolean;
+            /** @description The caller may not read the topic, so the timestamp and content are omitted. */
+            hidden?: boolean;
             /**
              * Format: int64
              * @description How often the record was tried.
@@ -3924,12 +4047,71 @@ export interface components {
             attempts: number;
             /** @description Why the last attempt failed. */
             reason?: string;
+            /** @description Leased: the name of the worker, if it gave one. */
+            holder?: string;
             /**
              * Format: date-time
-             * @description When the record was parked.
+             * @description Leased: since when. Omitted for members, which report only positions.
              * @example 2026-01-31T12:00:00.000Z
              */
-            parkedAt: string;
+            leasedAt?: string;
+            /**
+             * Format: date-time
+             * @description Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            nextAttemptAt?: string;
+            /**
+             * Format: date-time
+             * @description Parked: since when.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            parkedAt?: string;
+        };
+        GroupErrorList: {
+            items: components["schemas"]["GroupError"][];
+            /**
+             * Format: int64
+             * @description All records in this state, including those whose error is too rare to be listed.
+             */
+            total: number;
+        };
+        GroupError: {
+            /** @description The reason, with `*` in place of its ids and numbers. */
+            error: string;
+            /**
+             * Format: int64
+             * @description The records with this error.
+             */
+            count: number;
+            /** @description The reason of one of them. */
+            reason?: string;
+            /** @description `false` if all have exactly this reason. */
+            varies: boolean;
+        };
+        RecordsChanged: {
+            /**
+             * Format: int64
+             * @description The records that the action applied to.
+             */
+            changed: number;
+        };
+        RecordAction: {
+            /**
+             * @description `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+             * @enum {string}
+             */
+            action: "retry" | "park" | "replay" | "dismiss";
+            /** @description The records to change. */
+            records?: string[];
+            /**
+             * @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+             * @example waiting
+             * @enum {string}
+             */
+            state?: "leased" | "waiting" | "parked";
+            /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
+            error?: string;
         };
         Unparked: {
             /**
@@ -8405,6 +8587,8 @@ export interface operations {
                 limit?: number;
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: string;
+                /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
+                sort?: "name" | "state";
             };
             header?: never;
             path?: never;
@@ -8499,6 +8683,8 @@ export interface operations {
                 limit?: number;
                 /** @description The `nextPageToken` of the previous page. */
                 pageToken?: string;
+                /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
+                sort?: "name" | "state";
             };
             header?: never;
             path: {
@@ -9565,6 +9751,263 @@ export interface operations {
             };
         };
     };
+    listGroupRecords: {
+        parameters: {
+            query: {
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: string;
+                /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
+                state: "leased" | "waiting" | "parked";
+                /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
+                error?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of records. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["UnfinishedRecordList"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    changeGroupRecords: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "action": "retry",
+                 *       "state": "waiting"
+                 *     }
+                 */
+                "application/json": components["schemas"]["RecordAction"];
+            };
+        };
+        responses: {
+            /** @description Done. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["RecordsChanged"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listParkedRecords: {
         parameters: {
             query?: {
@@ -9584,7 +10027,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description A page of parked records. */
+            /** @description A page of records. */
             200: {
                 headers: {
                     /** @description Identifies this request in the broker’s log. */
@@ -9594,7 +10037,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ParkedRecordList"];
+                    "application/json": components["schemas"]["UnfinishedRecordList"];
                 };
             };
             /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
@@ -9774,6 +10217,119 @@ export interface operations {
             };
             /** @description `unsupported-media-type` */
             415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `rate-limited` */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listGroupErrors: {
+        parameters: {
+            query: {
+                /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
+                state: "leased" | "waiting" | "parked";
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The errors. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupErrorList"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unauthenticated`, `token-expired` */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed`, `forbidden` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
                 headers: {
                     [name: string]: unknown;
                 };

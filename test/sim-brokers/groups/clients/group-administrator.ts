@@ -52,7 +52,7 @@ export class GroupAdministrator {
   async dismissAll(): Promise<void> {
     const group = this.#group
     if (group.config.deadLetterTopic === null)
-      await this.#caller.call('dismiss', (ports) => ports.groups.unpark(group.refAt(ports), { dismiss: 'all' }))
+      await this.#caller.call('dismiss', (ports) => ports.groups.act(group.refAt(ports), 'dismiss', { state: 'parked' }))
   }
 
   async #act(action: (typeof ADMIN_ACTIONS)[number]): Promise<unknown> {
@@ -103,10 +103,10 @@ export class GroupAdministrator {
 
   async #replay(): Promise<void> {
     const group = this.#group
-    const parked = await this.#caller.call('list parked', (ports) => ports.groups.parked(group.refAt(ports), { after: undefined, limit: 3 }))
-    if (!('value' in parked) || parked.value.length === 0) return
-    group.history.push({ type: 'replay', records: parked.value })
-    await this.#caller.call('replay', (ports) => ports.groups.unpark(group.refAt(ports), { replay: parked.value }))
+    const parked = await this.#caller.call('list parked', (ports) => ports.groups.records(group.refAt(ports), { state: 'parked', after: undefined, limit: 3 }))
+    if (!('value' in parked) || parked.value.records.length === 0) return
+    group.history.push({ type: 'replay', records: parked.value.records })
+    await this.#caller.call('replay', (ports) => ports.groups.act(group.refAt(ports), 'replay', parked.value.records))
   }
 
   async #removeMember(): Promise<void> {

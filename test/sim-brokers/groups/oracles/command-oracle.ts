@@ -168,7 +168,7 @@ export class CommandOracle {
       )
       history.push({ type: 'parked', records: [{ partition, offset }] })
     }
-    if (this.#command.kind === 'unpark')
+    if (this.#command.kind === 'act')
       for (const offset of old.records.keys()) if (!records.has(offset)) dismissed.push({ partition, offset })
   }
 

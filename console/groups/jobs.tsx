@@ -1,0 +1,153 @@
+// The records of a group that run, wait or are parked: their tabs, and their errors.
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { RECORD_STATES, type RecordState } from '../../src/types/group-status.ts'
+import { api, body } from '../api/client.ts'
+import { useQuery } from '../api/hooks.ts'
+import type { Schemas } from '../api/types.ts'
+import { Meter } from '../ui/charts.tsx'
+import { Button } from '../ui/controls.tsx'
+import { ExactText } from '../ui/exact/exact-text.tsx'
+import { countText, plural } from '../ui/format.ts'
+import { groupLink } from '../ui/links.ts'
+import { setView, view } from '../ui/router.ts'
+import { ActionButtons, ActionDialog, type Choice } from './job-actions.tsx'
+import { JobTable } from './job-table.tsx'
+import { firstTab, TABS } from './job-text.ts'
+import { addressOf, type LoadedGroup } from './use-group.ts'
+
+const REFRESH_MS = 3_000
+const ERRORS_SHOWN = 4
+
+type Errors = Schemas['GroupErrorList']
+
+export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () => void }) {
+  const { topic, name } = group
+  const shown = useRef<RecordState | undefined>(undefined)
+  const named = RECORD_STATES.find((each) => TABS[each].id === view.value.get('tab'))
+  const state = (shown.current = named ?? firstTab(group, shown.current))
+  const tab = TABS[state].id
+  const error = view.value.get('error') ?? undefined
+  const [choice, setChoice] = useState<Choice>()
+  const [results, setResults] = useState<readonly { tab: string; text: string }[]>([])
+  // Once the user works in a tab, it must stay, even if an action empties it.
+  const keepTab = () => named === undefined && setView({ tab }, { replace: true })
+  const onDone = (text: string): void => {
+    setResults([...results, { tab, text }])
+    if (choice?.error !== undefined && error === choice.error)
+      setView({ error: undefined }, { replace: true })
+    onChanged()
+  }
+  const result = results.at(-1)
+  const shared = { group, state, error, onChoose: setChoice, changeCount: results.length }
+  return (
+    <section class="jobs" aria-label="Unfinished records" onClickCapture={keepTab}>
+      <nav class="tabs" aria-label="States of records">
+        {RECORD_STATES.map((each) => (
+          <a
+            href={groupLink(topic, name, { tab: TABS[each].id })}
+            aria-current={each === state ? 'page' : undefined}
+          >
+            {TABS[each].title}{' '}
+            <span class={`count ${each === 'parked' && group.parked > 0 ? 'attention' : 'faint'}`}>
+              {countText(group[each])}
+            </span>
+          </a>
+        ))}
+      </nav>
+      <div role="status">{result?.tab === tab && <p class="note group-note">{result.text}</p>}</div>
+      {group[state] === 0 ? (
+        <p class="muted">{TABS[state].empty}</p>
+      ) : (
+        <div key={state}>
+          {state !== 'leased' && <ErrorTable {...shared} />}
+          <JobTable {...shared} />
+        </div>
+      )}
+      {choice && (
+        <ActionDialog {...choice} group={group} onDone={onDone} onClose={() => setChoice(undefined)} />
+      )}
+    </section>
+  )
+}
+
+export interface JobProps {
+  group: LoadedGroup
+  state: RecordState
+  /** The error that the list is narrowed to. */
+  error: string | undefined
+  /** Grows with each action, after which the lists are out of date. */
+  changeCount: number
+  onChoose: (choice: Choice) => void
+}
+
+function ErrorTable({ group, state, error: chosen, changeCount, onChoose }: JobProps) {
+  const { url, path } = addressOf(group)
+  const load = (signal: AbortSignal) =>
+    body(api.GET('/v1/topics/{topic}/groups/{group}/errors', { params: { path, query: { state } }, signal }))
+  const query = useQuery<Errors>(`${url} ${state}`, load, REFRESH_MS)
+  useEffect(() => void (changeCount > 0 && query.reload()), [changeCount])
+  const { data } = query
+  const [isAll, setAll] = useState(false)
+  // A single record says all that in its own row.
+  if (data === undefined || data.total < 2 || data.items.every(({ reason }) => reason === undefined))
+    return null
+  const { items, total } = data
+  // A button for one more row would take as much room as the row.
+  const shownMax = isAll || items.length === ERRORS_SHOWN + 1 ? Infinity : ERRORS_SHOWN
+  const rows = items.filter(({ error }, index) => index < shownMax || error === chosen)
+  const rest = rows.reduce((left, { count }) => left - count, total)
+  return (
+    <table class="job-errors">
+      <thead>
+        <tr>
+          <th class="number">Records</th>
+          <td class="share wide-only" />
+          <th>Last error</th>
+          <td />
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map(({ error, count, reason = error, varies }) => {
+          const label = varies ? error : reason
+          const link = { tab: TABS[state].id, error: error === chosen ? undefined : error }
+          return (
+            <tr key={error} class={error === chosen ? 'chosen' : ''}>
+              <td class="number">{countText(count)}</td>
+              <td class="wide-only">
+                <Meter share={count / total} look="hue-0" />
+              </td>
+              <th scope="row">
+                <a
+                  class="row-link link"
+                  href={groupLink(group.topic, group.name, link)}
+                  aria-current={error === chosen ? 'true' : undefined}
+                >
+                  <ExactText text={label} />
+                </a>
+              </th>
+              <td class="action">
+                <ActionButtons group={group} target={{ state, count, error, label }} onChoose={onChoose} />
+              </td>
+            </tr>
+          )
+        })}
+        {rest > 0 && (
+          <tr>
+            <td class="number muted">{countText(rest)}</td>
+            <td class="wide-only">
+              <Meter share={rest / total} look="hue-0" />
+            </td>
+            <td class="muted">Rarer errors</td>
+            <td class="action">
+              {rows.length < items.length && (
+                <Button look="small" onClick={() => setAll(true)}>
+                  Show {plural(items.length - rows.length, 'more error')}
+                </Button>
+              )}
+            </td>
+          </tr>
+        )}
+      </tbody>
+    </table>
+  )
+}

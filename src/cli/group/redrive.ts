@@ -1,0 +1,147 @@
+// Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
+import { createHash } from 'node:crypto'
+import { CommandError, EXIT } from '../exit-codes.ts'
+import { call, callJson, NoResponseError } from '../http.ts'
+import { itemSources, memberSources } from '../json-members.ts'
+import { countText } from '../output.ts'
+import { retryFor } from '../retry.ts'
+import { getTopic } from '../topic-api.ts'
+import { recordOfLine } from '../transfer/record-line.ts'
+import { sendRecords } from '../transfer/send-chunk.ts'
+import { groupPath, type GroupName, type GroupStatusJson } from './group-api.ts'
+import { print, title, type Run } from './subcommands.ts'
+
+/** After an interruption, the next run waits this long for the records that were leased. */
+const LEASE_MS = 10_000
+const FETCH_QUERY = 'limit=50&wait=1s&mode=ordered'
+const RETRY_SECONDS = 30
+const NAME_CHARS_MAX = 249
+const CONTENT_FIELDS = [
+  'key',
+  'keyBase64',
+  'value',
+  'text',
+  'base64',
+  'contentType',
+  'headersBase64',
+  'timestamp',
+]
+
+export const REDRIVE_HELP = `
+Each dead letter is appended to the topic as a new record, with its key, value and headers.
+EVERY group and reader of the topic gets that record, also those that have processed the
+original. They can recognize it by its header synod-from, which names TOPIC/GROUP/0@17.
+
+You can interrupt and repeat the command: each dead letter is copied once. The group
+redrive.TOPIC.GROUP of the dead-letter topic remembers the progress.`
+
+interface Letter {
+  readonly partition: number
+  readonly offset: number
+  readonly source: string
+  readonly fence: number
+  readonly headers?: Readonly<Record<string, string>>
+  /** The record's JSON, so that its value stays exact. */
+  readonly line: string
+}
+
+export async function redrive(run: Run<{ from?: string }>): Promise<void> {
+  const { url, topic, name, output } = run
+  const from = run.from ?? (await callJson<GroupStatusJson>(url, groupPath(run))).config.deadLetterTopic
+  if (from === null)
+    throw new CommandError(EXIT.refused, `The ${title(run)} has no deadLetterTopic.`, {
+      hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${name} --all`,
+    })
+  const progress = { topic: from, name: progressName(run) }
+  const retrying = <Result>(attempt: () => Promise<Result>) => retryFor(RETRY_SECONDS, output, attempt)
+  const status = () => retrying(() => callJson<GroupStatusJson>(url, groupPath(progress)))
+  const partitionCount = (await getTopic(url, topic)).partitions.length
+  await retrying(() =>
+    call(url, groupPath(progress), { method: 'PUT', json: { config: { leaseMs: LEASE_MS } } }),
+  )
+  // A record that fails again becomes a new dead letter. It is left for the next run, or this one would never end.
+  const ends = (await status()).partitions.map(({ highWatermark }) => highWatermark ?? Infinity)
+  const isDue = ({ partition, offset }: Pick<Letter, 'partition' | 'offset'>) =>
+    offset < (ends[partition] ?? 0)
+  let redriven = 0
+  let hasWaited = false
+  while (
+    (await status()).partitions.some(
+      ({ partition, nextOffset, lag }) => lag !== 0 && isDue({ partition, offset: nextOffset }),
+    )
+  ) {
+    const { delivery, letters, why } = await retrying(() => fetchLetters(url, progress))
+    if (why === 'paused' || why === 'owned-by-members')
+      throw new CommandError(
+        EXIT.refused,
+        `The ${title(progress)}, which remembers the progress, is ${why.replaceAll('-', ' ')}.`,
+        {
+          hint: `See: synod group show ${from} ${progress.name}`,
+        },
+      )
+    if (delivery === undefined) {
+      if (!hasWaited)
+        output.note('Waiting for another redrive, or for the lease of one that was interrupted.')
+      hasWaited = true
+      continue
+    }
+    const due = letters.filter(isDue)
+    // One at a time, because the topic recognizes a repetition by its rising offset.
+    for (const letter of due) redriven += await retrying(() => copyBack(run, letter, partitionCount))
+    const json = {
+      delivery,
+      done: due.map(({ partition, offset }) => `${partition}@${offset}`),
+      rest: 'released',
+    }
+    await retrying(() => callJson(url, groupPath(progress, 'settle'), { method: 'POST', json }))
+  }
+  print(
+    run,
+    { redriven },
+    redriven === 0
+      ? `${from} has no new dead letters of ${title(run)}.`
+      : `Copied ${countText(redriven, 'dead letter')} from ${from} back to ${topic}. Every group of ${topic} gets them.`,
+  )
+}
+
+function progressName({ topic, name }: GroupName): string {
+  const plain = `redrive.${topic}.${name}`
+  // With a dot in its name, two different groups could otherwise share one.
+  if (plain.length <= NAME_CHARS_MAX && !name.includes('.')) return plain
+  return `${plain.slice(0, NAME_CHARS_MAX - 9)}-${createHash('sha256').update(`${topic}/${name}`).digest('hex').slice(0, 8)}`
+}
+
+async function fetchLetters(url: string, progress: GroupName) {
+  const response = await call(url, `${groupPath(progress, 'fetch')}?${FETCH_QUERY}`, { method: 'POST' })
+  const text = await response.text().catch((error: unknown) => {
+    throw new NoResponseError(url, error)
+  })
+  const { delivery, why } = JSON.parse(text) as { delivery?: string; why?: string }
+  const lines = itemSources(memberSources(text).get('records') ?? '[]')
+  return { delivery, why, letters: lines.map((line): Letter => ({ ...(JSON.parse(line) as Letter), line })) }
+}
+
+/** Returns how many records it stored: none for the dead letter of another group, or for one that is stored already. */
+async function copyBack({ url, topic, name }: Run, letter: Letter, partitionCount: number): Promise<number> {
+  const { 'synod-attempts': _attempts, 'synod-reason': _reason, ...headers } = letter.headers ?? {}
+  const [, origin, partition] = /^(.+)\/(\d+)@\d+$/.exec(headers['synod-from'] ?? '') ?? []
+  if (origin !== `${topic}/${name}`) return 0
+  const members = [...memberSources(letter.line)]
+    .filter(([field]) => CONTENT_FIELDS.includes(field))
+    .map(([field, source]) => `"${field}":${source}`)
+  // A repetition must reach the same partition, also after the topic has got more.
+  members.push(`"headers":${JSON.stringify(headers)}`, `"partition":${Number(partition) % partitionCount}`)
+  const placement = { partitionCount, partitioner: 'crc32', isRepartitioned: false, keylessCount: 0 } as const
+  const record = recordOfLine(`{${members.join(',')}}`, letter.offset, placement)
+  const [receipt] = await sendRecords(
+    [record],
+    { url, topic },
+    {
+      'producer-id': letter.source,
+      'producer-epoch': String(letter.fence),
+      'producer-seq': String(letter.offset),
+      'producer-gaps': 'true',
+    },
+  )
+  return receipt!.duplicate ? 0 : 1
+}

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import * as command from '../../../src/cli/commands/group.ts'
+import { checkGroups } from '../../../src/cli/doctor/groups.ts'
+import { PARKING_QUEUE, QUEUE, startGroupBroker } from '../../gateway/groups/group-broker.ts'
+import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
+import { always, startFakeCluster } from '../fake-cluster.ts'
+import { runCommand } from '../run-command.ts'
+
+test('synod group, on single records', async (t) => {
+  const { api, scene, url } = await startGroupBroker(t)
+  const run = async (words: string, ...more: string[]) => {
+    const { lines, notes } = await runCommand(command, 'group', ...words.split(' '), ...more, '--url', url)
+    return [...lines, ...notes].join('\n')
+  }
+
+  await t.test('shows what runs and what waits, and retries or parks by error', async () => {
+    const { name, fetch, settle } = await scene([4], QUEUE)
+    const { delivery } = await fetch('member=ann')
+    const reasons = ['order 7 not found', 'order 8 not found', 'mailbox full']
+    await settle({
+      delivery,
+      failed: reasons.map((reason, offset) => ({ record: `0@${offset}`, reason, delayMs: 7_000_000 })),
+    })
+    assert.match(
+      await run(`show ${name} g`),
+      /3 records have failed.*Running longest: record 0@3, for .* at ann/s,
+    )
+    assert.match(await run(`errors ${name} g`), /waiting +2 +order \* not found\nwaiting +1 +mailbox full/)
+    assert.match(
+      await run(`records ${name} g`),
+      /^0@3 job 3\n {2}running for .* at ann, attempt 1\n0@0 job 0\n {2}waiting, due in \d+ min, after 1 attempt: order 7/,
+    )
+    assert.equal(JSON.parse(await run(`records ${name} g --json --error`, 'mailbox full')).state, 'waiting')
+    assert.equal(await run(`retry ${name} g --error`, 'order 1 not found'), 'Retrying 2 records.')
+    assert.deepEqual((await fetch()).ids, ['0@0', '0@1'])
+    assert.equal(await run(`park ${name} g --all`), 'Parked 1 record.')
+    assert.equal(await run(`park ${name} g --all --state running`), 'Parked 3 records.')
+    await assert.rejects(run(`dismiss ${name} g`), { exitCode: 64, message: /--all/ })
+    await assert.rejects(run(`dismiss ${name} g --error other`), {
+      exitCode: 1,
+      message: /no parked record has/,
+    })
+    assert.deepEqual(pluck(await checkGroups(url), 'sentence'), [
+      `Group g of ${name}: Parked records. 4 records wait for an operator to replay or dismiss them.`,
+    ])
+    await run(`dismiss ${name} g --all`)
+    assert.deepEqual(pluck(await checkGroups(url), 'level'), ['ok'])
+  })
+
+  await t.test('redrive copies each dead letter of the group back once, unchanged', async () => {
+    const dead = await scene([0, 0])
+    const { name, topic, group, fetch, produce } = await scene([0, 0], PARKING_QUEUE)
+    await assert.rejects(run(`redrive ${name} g`), { exitCode: 1, hint: /synod group replay/ })
+    await api
+      .patch(group)
+      .send({ config: { deadLetterTopic: dead.name } })
+      .expect(200)
+    const value = '{"id": 12345678901234567890}'
+    await api
+      .post(`${topic}/records?key=k&partition=1`)
+      .type('json')
+      .set('Record-Header-trace', 't1')
+      .send(value)
+      .expect(201)
+    await produce({ partition: 1, keyBase64: '/w==', base64: 'AP8=' }, { partition: 1, key: 'gone' })
+    await dead.produce({ text: 'foreign', headers: { 'synod-from': `${name}/other/0@0` } }, { text: 'plain' })
+    const failAll = async () => {
+      await fetch(`wait=0&reason=no&failed=${(await fetch()).delivery}`)
+      await eventually(() => api.get(group).expect(({ body }) => assert.equal(body.open, 0)))
+    }
+    await failAll()
+
+    // An earlier run has stored the records, and was killed before it could say so.
+    const { fetch: realFetch } = globalThis
+    const dying = t.mock.method(globalThis, 'fetch', async (address: URL, init: RequestInit) => {
+      if (!address.pathname.endsWith('/settle')) return realFetch(address, init)
+      const { delivery } = JSON.parse(init.body as string)
+      await realFetch(address, { ...init, body: JSON.stringify({ delivery, rest: 'released', delayMs: 0 }) })
+      return (await api.get(topic)).body.partitions[1].highWatermark > 3
+        ? new Response('{}', { status: 400 })
+        : Response.json({})
+    })
+    await assert.rejects(run(`redrive ${name} g`))
+    dying.mock.restore()
+    await run(`redrive ${name} g`)
+    assert.match(await run(`redrive ${name} g`), /no new dead letters/)
+
+    const { text, body } = await api.get(`${topic}/records?from=earliest`).expect(200)
+    const contents = body.records.map((record: { headers?: object }) =>
+      JSON.stringify([
+        { ...record, offset: 0, headers: undefined },
+        { ...record.headers, 'synod-from': undefined },
+      ]),
+    )
+    assert.deepEqual(contents.slice(3).sort(), contents.slice(0, 3).sort())
+    assert.equal(text.split(value).length, 3)
+    assert.match(body.records[3].headers['synod-from'], new RegExp(`^${name}/g/1@[012]$`))
+    await failAll()
+    assert.match(await run(`redrive ${name} g`), /^Copied 3 dead letters .* Every group of/)
+  })
+})
+
+test('doctor does not call groups fine that it could not check', async (t) => {
+  const totals = { groups: 0, problems: 0, warnings: 0 }
+  for (const answer of [
+    always(200, { items: [], totals, incomplete: true }),
+    always(503, { detail: 'No quorum.' }),
+  ])
+    assert.deepEqual(pluck(await checkGroups((await startFakeCluster(t, answer)).url), 'level'), ['warning'])
+})
