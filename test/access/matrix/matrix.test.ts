@@ -8,6 +8,7 @@ import { WebSocket } from 'ws'
 import { parse } from 'yaml'
 import { ENDPOINTS } from '../../../src/gateway/docs/endpoints.ts'
 import { CLIENT_FRAMES } from '../../../src/gateway/ws/session/session-frames.ts'
+import { eventually } from '../../support/eventually.ts'
 import { startMatrix, type MatrixCaller } from './callers.ts'
 
 const FILE = 'test/access/matrix/matrix.txt'
@@ -107,7 +108,14 @@ test('each caller gets the response in matrix.txt, for every operation and frame
     line('', numbers),
   ]
   for (const [name, ask] of ROWS) {
-    const statuses = await Promise.all(callers.map((caller) => ask(url, caller)))
+    // A caller that was refused too often gets 429, which says nothing about its rights.
+    const askUntilJudged = (caller: MatrixCaller) =>
+      eventually(async () => {
+        const status = await ask(url, caller)
+        assert.notEqual(status, 429, name)
+        return status
+      })
+    const statuses = await Promise.all(callers.map(askUntilJudged))
     assert.ok(Math.max(...statuses) < 500, `${name}: ${statuses.join(' ')}`)
     lines.push(
       line(

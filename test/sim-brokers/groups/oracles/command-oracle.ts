@@ -81,7 +81,7 @@ export class CommandOracle {
     const { leases, failedDeliveries } = this.#tested
     if (before.paused)
       this.#demand(after.deliveries.length <= before.deliveries.length, 'G8', 'ignored the pause')
-    // A seek ends a delivery early if the worker was told that it has lost all remaining records.
+    // A seek ends a delivery early if all its remaining records were reported as lost.
     const hasSought = before.partitions.some(
       ({ index, seekFence }) => after.partitions[index]!.seekFence !== seekFence,
     )
