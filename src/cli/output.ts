@@ -21,17 +21,15 @@ export interface Output {
   note(text: string): void
   /** Waits for standard output to drain, so that a slow reader applies backpressure. */
   drained(): Promise<void>
-  /** Like `line`, but resolves with whether the text was written. From then on, a closed pipe no longer ends the process. */
-  deliver(text: string): Promise<boolean>
 }
 
 /** A closed pipe (`synod tail … | head`) is not an error. A server also survives a closed terminal or a full log disk. */
 export function processOutput(isServer: boolean): Output {
-  let endsWithPipe = true
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (isServer) return
+    // A worker has a listener of its own, because it must first give its records back.
+    if (isServer || process.stdout.listenerCount('error') > 1) return
     if (error.code !== 'EPIPE') throw error
-    if (endsWithPipe) process.exit(EXIT.ok)
+    process.exit(EXIT.ok)
   })
   return {
     line: (text) => void process.stdout.write(`${escapeLineSeparators(text)}\n`),
@@ -39,12 +37,6 @@ export function processOutput(isServer: boolean): Output {
     async drained() {
       if (!process.stdout.writableNeedDrain) return
       await new Promise<void>((resolve) => process.stdout.once('drain', resolve))
-    },
-    deliver(text) {
-      endsWithPipe = false
-      return new Promise((resolve) =>
-        process.stdout.write(`${escapeLineSeparators(text)}\n`, (error) => resolve(!error)),
-      )
     },
   }
 }

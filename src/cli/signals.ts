@@ -38,10 +38,10 @@ function foregroundStopSignals(): readonly NodeJS.Signals[] {
 }
 
 /** Resolves on the first stop signal and calls `onSecond` on later ones. */
-export function stopRequest(onSecond: () => void): Promise<void> {
+export function stopRequest(onSecond: () => void, signals = foregroundStopSignals()): Promise<void> {
   let firstAtMs: number | undefined
   return new Promise((asked) => {
-    for (const signal of foregroundStopSignals()) {
+    for (const signal of signals) {
       process.on(signal, () => {
         // One Ctrl-C can arrive twice: from the terminal, and forwarded by npm.
         if (firstAtMs !== undefined && performance.now() - firstAtMs > SECOND_SIGNAL_AFTER_MS) onSecond()

@@ -19,7 +19,6 @@ export function collectOutput(): Collected {
     line: (text) => void lines.push(text),
     note: (text) => void notes.push(text),
     drained: () => Promise.resolve(),
-    deliver: (text) => Promise.resolve(lines.push(text) > 0),
   }
   return { output, lines, notes }
 }

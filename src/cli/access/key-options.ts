@@ -1,9 +1,8 @@
 import { InvalidArgumentError, Option } from 'commander'
 import { GRANT, GRANT_HINT } from '../../access/grants.ts'
 import type { Limits } from '../../access/principal.ts'
-import { sizeOf } from '../commands/client-options.ts'
+import { parseDuration, sizeOf } from '../commands/client-options.ts'
 
-const UNITS_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const LIMIT_NAMES = Object.keys({
   requestsPerSecond: true,
   produceBytesPerSecond: true,
@@ -53,9 +52,9 @@ export function limitOption(): Option {
 
 /** '15m' -> 900_000. */
 export function durationMs(text: string): number {
-  const [, count, unit = ''] = /^([1-9]\d{0,4})([smhd])$/.exec(text) ?? []
-  if (count === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
-  return Number(count) * UNITS_MS[unit]!
+  const ms = /^[1-9]\d{0,4}[smhd]$/.test(text) ? parseDuration(text) : undefined
+  if (ms === undefined) throw new InvalidArgumentError('Use a duration such as 30s, 15m, 12h or 90d.')
+  return ms
 }
 
 /** Parses a duration from now or a date into an RFC 3339 time, and keeps 'never'. */

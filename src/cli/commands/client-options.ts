@@ -57,6 +57,14 @@ export function sizeOf(text: string): number | undefined {
   return count === undefined ? undefined : Number(count) * (UNITS_BYTES[unit] ?? 1)
 }
 
+const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/** '15m' -> 900_000. A number without a unit counts seconds, as it does for sleep(1). */
+export function parseDuration(text: string): number | undefined {
+  const [, count, unit = 's'] = /^(\d{1,9})(ms|[smhd])?$/.exec(text) ?? []
+  return count === undefined ? undefined : Number(count) * UNITS_MS[unit]!
+}
+
 /** Parses `name=value`. Integers, sizes such as 20MiB, booleans and null are converted; any other value is a string. */
 export function setting(
   text: string,

@@ -48,7 +48,7 @@ export function addCommand(program: Command, output: Output): void {
           hint: 'A group assigns the partitions itself, and keeps waiting for new records.',
         },
       )
-    return tailGroup(topic, { ...options, group }, output)
+    return tailGroup(topic, { ...options, group })
   })
 }
 

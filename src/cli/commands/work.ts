@@ -1,32 +1,64 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
+import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
+import { jsonLine } from '../../types/json-line.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { countText, type Output } from '../output.ts'
-import { stopRequest } from '../signals.ts'
+import { countText, durationText } from '../output.ts'
+import { idOf } from '../worker/command-input.ts'
+import type { Result } from '../worker/command-outcome.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
-import { POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
+import { WorkerOutput } from '../worker/worker-output.ts'
+import { WorkerStop } from '../worker/worker-stop.ts'
+import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
 
-/** A released record comes back at once, so without a pause the command would spin. */
-const RELEASE_PAUSE_MS = 1_000
+interface WorkOptions extends WorkerOptions {
+  /** In milliseconds. */
+  readonly stopTimeout?: number
+}
+
+const BEHIND: Result = {
+  outcome: 'released',
+  reason: 'an earlier record of its partition is not done',
+  delayMs: 0,
+}
 
 const HELP = `
 The command gets the record's value on standard input, and these variables:
-SYNOD_RECORD_KEY, SYNOD_RECORD_KEY_BASE64, SYNOD_TOPIC, SYNOD_PARTITION,
-SYNOD_OFFSET, SYNOD_ATTEMPT and SYNOD_URL. It inherits the worker's credentials
-(SYNOD_KEY). Its exit code decides what happens to the record:
-  0      done
-  75     released: it is tried again, and this attempt does not count
-  other  failed: it is tried again, or parked after the group's attemptsMax
-The last line of its standard error is kept as the reason for a failure.
+  SYNOD_RECORD_KEY     the key; SYNOD_RECORD_KEY_BASE64 has it for any bytes
+  SYNOD_HEADER_A_B     the header a-b; SYNOD_HEADERS has all of them as JSON,
+                       and SYNOD_HEADERS_BASE64 those that are not text
+  SYNOD_TOMBSTONE      1 if the record has no value, otherwise empty
+  SYNOD_CONTENT_TYPE, SYNOD_TIMESTAMP, SYNOD_TOPIC, SYNOD_TOPIC_ID,
+  SYNOD_PARTITION, SYNOD_OFFSET, SYNOD_ATTEMPT, SYNOD_SOURCE, SYNOD_FENCE,
+  SYNOD_RUN_ID, SYNOD_URL, and the worker's credentials (SYNOD_KEY)
 
-If its broker fails, the worker continues on another one.
-Ctrl-C lets the running commands finish. A second Ctrl-C kills them.
+Its exit code decides what happens to the record:
+  0      done
+  65     parked at once, because another attempt cannot succeed
+  75     released: it comes again in 1 s, and this attempt does not count
+  other  failed: it is tried again, or parked after the group's attemptsMax
+The reason is the last message on its standard error.
+
+A line on file descriptor 3 overrides the exit code: done, fail REASON,
+park REASON or release DELAY. To postpone a record: echo release 10m >&3
+
+With --batch, the command gets one line of JSON per record. Its exit code is
+for all of them, except those that it names by their "id":
+  echo "0@17 park no such customer" >&3
+
+Limits belong to the group, and hold for all its workers:
+  synod group set TOPIC NAME timeoutMs=60000 attemptsMax=5
+  synod group set TOPIC NAME ratePerSecond=10 concurrencyMax=4   (in a queue)
+At the time limit, the command gets SIGTERM, and SIGKILL 2 s later.
+
+Ctrl-C, SIGTERM and SIGHUP let the running commands finish. A second signal
+kills them. The worker also stops if it cannot start a command or write its
+output. None of this uses an attempt. Commands die with their worker.
 
 Example:
   synod work orders --group mailer --mode queue --concurrency 4 -- ./send-mail`
 
-export function addCommand(program: Command, output: Output): void {
+export function addCommand(program: Command): void {
   withClientOptions(
     program
       .command('work')
@@ -38,65 +70,102 @@ export function addCommand(program: Command, output: Output): void {
       .addOption(modeOption())
       .addOption(memberOption())
       .option('--from <position>', `where a new group starts: ${POSITIONS} (default: earliest)`)
-      .option('--concurrency <count>', 'how many commands run at once', concurrency, 1)
+      .option('--concurrency <count>', 'how many commands run at once', count, 1)
+      .option('--batch <count>', 'give each command up to this many records', count)
+      .option(
+        '--batch-wait <duration>',
+        'how long to wait for a batch to fill (default: 100ms)',
+        durationUpTo('1m'),
+      )
+      .option(
+        '--stop-timeout <duration>',
+        'on a stop, end the commands after this time, such as 25s, and release their records (default: no limit)',
+        durationUpTo('1d'),
+      )
       .showHelpAfterError(
-        "Options go before -- and the command after it: synod work TOPIC --group NAME -- sh -c '…'",
+        "Options go before -- and the command after it: synod work TOPIC --group NAME -- sh -c '…'\n" +
+          'Limits on time, attempts and rate are settings of the group: synod group set --help',
       )
       .addHelpText('after', HELP),
-  ).action((topic: string, words: string[], options: WorkerOptions) =>
-    work(topic, new RecordCommand(words, options), options, output),
-  )
+  ).action(work)
 }
 
-function concurrency(text: string): number {
-  const count = wholeNumber(text)
-  if (count < 1 || count > 1_000) throw new InvalidArgumentError('Use a number from 1 to 1000.')
-  return count
+function count(text: string): number {
+  const number = wholeNumber(text)
+  if (number < 1 || number > 1_000) throw new InvalidArgumentError('Use a number from 1 to 1000.')
+  return number
 }
 
-async function work(
-  topic: string,
-  command: RecordCommand,
-  options: WorkerOptions,
-  output: Output,
-): Promise<void> {
-  const stop = new AbortController()
-  const counts = { done: 0, failed: 0, released: 0, lost: 0 }
+function durationUpTo(max: string): (text: string) => number {
+  return (text) => {
+    const ms = parseDuration(text)
+    if (ms === undefined || ms > (parseDuration(max) ?? 0))
+      throw new InvalidArgumentError(`Use a duration such as 500ms or 25s, up to ${max}.`)
+    return ms
+  }
+}
+
+async function work(topic: string, words: string[], options: WorkOptions): Promise<void> {
+  if (options.batchWait !== undefined && options.batch === undefined)
+    throw new CommandError(EXIT.usage, '--batch-wait needs --batch.')
+  const stop = new WorkerStop()
+  const output = new WorkerOutput(stop)
+  const command = new RecordCommand(words, options, stop, output)
+  const counts = { done: 0, failed: 0, parked: 0, released: 0, lost: 0 }
   let isInterrupted = false
-  // No command may go on without a worker that extends its lease.
-  process.once('exit', () => command.killAll())
-  void stopRequest(() => {
-    if (command.runningCount === 0) process.exit(EXIT.interrupted)
+  stop.listen(() => {
+    if (command.runningCount === 0 || isInterrupted) process.exit(EXIT.interrupted)
     isInterrupted = true
-    command.killAll()
-  }).then(() => {
-    stop.abort()
-    if (command.runningCount > 0)
-      output.note(
-        `Waiting for ${countText(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
-      )
+    command.terminateAll(0)
   })
-  await runWorker(topic, { ...options, signal: stop.signal }, output, async (record, brokerUrl) => {
-    const { partition, offset, attempt } = record
-    const { outcome, reason } = await command.run(record, brokerUrl)
-    counts[outcome]++
-    if (options.json !== true)
-      output.note(
-        `${partition}@${offset} ${outcome}${attempt > 1 ? ` on attempt ${attempt}` : ''}${reason === undefined ? '' : `: ${reason}`}`,
-      )
-    else if (!(await output.deliver(JSON.stringify({ partition, offset, attempt, outcome, reason }))))
-      stop.abort()
-    if (outcome === 'failed') record.fail({ reason })
-    if (outcome !== 'released') return
-    if (!stop.signal.aborted) await delay(RELEASE_PAUSE_MS)
-    record.release()
+  stop.signal.addEventListener('abort', () => {
+    const { stopTimeout } = options
+    if (stopTimeout !== undefined) setTimeout(() => command.terminateAll(), stopTimeout).unref()
+    if (command.runningCount === 0) return
+    const limit = stopTimeout === undefined ? '' : ` up to ${durationText(stopTimeout)}`
+    output.note(
+      `Waiting${limit} for ${countText(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
+    )
+  })
+  await runWorker(topic, { ...options, signal: stop.signal }, output, async (records, brokerUrl) => {
+    const results = inOrder(records, await command.run(records, brokerUrl))
+    for (const [record, result] of results) {
+      settle(record, result)
+      counts[result.outcome]++
+    }
+    const lines = results.map(([record, result]) => resultLine(record, result, options)).join('')
+    void (options.json === true ? output.out : output.err).write(lines)
   })
   const summary = Object.entries(counts)
-    .filter(([outcome, count]) => count > 0 || outcome === 'done')
-    .map(([outcome, count]) => `${count.toLocaleString('en')} ${outcome}`)
+    .filter(([outcome, number]) => number > 0 || outcome === 'done')
+    .map(([outcome, number]) => `${number.toLocaleString('en')} ${outcome}`)
     .join(', ')
-  if (isInterrupted) throw new CommandError(EXIT.interrupted, `Interrupted: ${summary}.`)
-  output.note(`Stopped: ${summary}.`)
-  if (counts.failed > 0)
+  if (!isInterrupted) output.note(`Stopped: ${summary}.`)
+  if (counts.failed + counts.parked > 0)
     output.note(`To check for stuck or parked records: synod group show ${topic} ${options.group}`)
+  await output.close()
+  if (isInterrupted) throw new CommandError(EXIT.interrupted, `Interrupted: ${summary}.`)
+  if (stop.trouble !== undefined) throw stop.trouble
+}
+
+/** In an ordered group, whose records have a fence, the records after one that is not done come again. */
+function inOrder(records: GroupBatch, results: readonly Result[]): [GroupRecord, Result][] {
+  const firstOpen = results.findIndex(({ outcome }) => outcome !== 'done')
+  return records.map((record, index) => {
+    const isBehind = record.fence !== undefined && firstOpen !== -1 && index > firstOpen
+    return [record, isBehind ? BEHIND : (results[index] as Result)]
+  })
+}
+
+function settle(record: GroupRecord, { outcome, reason, delayMs }: Result): void {
+  if (outcome === 'released') record.release({ delayMs })
+  else if (outcome === 'failed' || outcome === 'parked') record.fail({ reason, park: outcome === 'parked' })
+  // The library acknowledges the others together when the handler returns.
+  else if (outcome === 'done' && record.signal.aborted) record.done()
+}
+
+function resultLine(record: GroupRecord, { outcome, reason }: Result, { json }: WorkOptions): string {
+  const { partition, offset, attempt } = record
+  if (json === true) return jsonLine({ partition, offset, attempt, outcome, reason })
+  return `${idOf(record)} ${outcome}${attempt > 1 ? ` on attempt ${attempt}` : ''}${reason === undefined ? '' : `: ${reason}`}\n`
 }

@@ -2,7 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { SynodClient } from '../../../clients/typescript/src/client.ts'
 import { groupPath, type GroupName, type GroupStatusJson } from '../group/group-api.ts'
 import { pausedText } from '../group/group-text.ts'
-import { countText, durationText, type Output } from '../output.ts'
+import { countText, durationText } from '../output.ts'
+import type { WorkerOutput } from './worker-output.ts'
 
 /** A normal handover ends before the first check. */
 const FIRST_CHECK_MS = 1_000
@@ -13,9 +14,9 @@ const STATUS_TIMEOUT_MS = 3_000
 export class GroupNotes {
   readonly #client: SynodClient
   readonly #group: GroupName
-  readonly #output: Output
+  readonly #output: WorkerOutput
 
-  constructor(client: SynodClient, group: GroupName, output: Output) {
+  constructor(client: SynodClient, group: GroupName, output: WorkerOutput) {
     this.#client = client
     this.#group = group
     this.#output = output
@@ -38,6 +39,7 @@ export class GroupNotes {
     await delay(FIRST_CHECK_MS, undefined, { ref: false })
     while (!signal.aborted) {
       const status = await this.#status()
+      if (status !== undefined) this.#output.timeoutMs = status.config.timeoutMs
       const text = status === undefined ? reported : idleText(status, member)
       if (text !== reported && !signal.aborted) this.#output.note(text ?? 'This worker is active now.')
       reported = text

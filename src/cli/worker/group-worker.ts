@@ -3,7 +3,7 @@ import { WebSocket } from 'ws'
 import {
   createSynodClient,
   SynodProblem,
-  type GroupRecord,
+  type GroupBatch,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
 import { GROUP_MODES } from '../../types/group-settings.ts'
@@ -12,14 +12,21 @@ import { credential, isDowngrade, variable } from '../access/credentials.ts'
 import { POSITIONS, type ClientOptions } from '../commands/client-options.ts'
 import { readCluster } from '../commands/cluster.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { groupPath } from '../group/group-api.ts'
+import { groupPath, type GroupInfoJson } from '../group/group-api.ts'
 import { callJson, isUnauthenticated, ProblemError } from '../http.ts'
-import { countText, type Output } from '../output.ts'
+import { countText } from '../output.ts'
 import { getTopic } from '../topic-api.ts'
 import { GroupNotes } from './group-notes.ts'
+import type { WorkerOutput } from './worker-output.ts'
 
 export interface WorkerOptions
-  extends ClientOptions, Pick<WorkOptions, 'group' | 'mode' | 'from' | 'member' | 'concurrency' | 'signal'> {}
+  extends ClientOptions, Pick<WorkOptions, 'group' | 'mode' | 'from' | 'member' | 'concurrency'> {
+  readonly batch?: number
+  /** In milliseconds. */
+  readonly batchWait?: number
+}
+
+type RunOptions = WorkerOptions & { readonly signal: AbortSignal }
 
 const PROBE_TIMEOUT_MS = 2_000
 
@@ -44,20 +51,26 @@ export function memberOption(): Option {
   )
 }
 
-/** Runs the client library's worker until `signal` aborts. If the handler throws, the command ends with that error. */
+/**
+ * Runs the client library's worker until `signal` aborts and all handlers have ended. Without `batch`, a handler gets one
+ * record. If it throws, the command ends with that error.
+ */
 export async function runWorker(
   topic: string,
-  options: WorkerOptions & { readonly signal: AbortSignal },
-  output: Output,
-  handler: (record: GroupRecord, brokerUrl: string) => Promise<void>,
+  options: RunOptions,
+  output: WorkerOutput,
+  handler: (records: GroupBatch, brokerUrl: string) => Promise<void>,
 ): Promise<void> {
-  const { url, group, from, member, concurrency = 1, signal } = options
+  const { url, group, from, member, concurrency = 1, batch, batchWait, signal } = options
   if (!TOPIC_NAME.test(group))
     throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: TOPIC_NAME_HINT })
+  // The library does not wait for a handler that it has aborted.
+  const handlers = new Set<Promise<void>>()
   try {
     // The library would keep trying a wrong URL.
     const { partitions } = await getTopic(url, topic, { signal })
-    const [urls, isNew] = await Promise.all([brokerUrls(options), isMissing(topic, options)])
+    const [urls, found] = await Promise.all([brokerUrls(options), findGroup(topic, options)])
+    if (typeof found === 'object') output.timeoutMs = found.config.timeoutMs
     const client = createSynodClient(urls, {
       WebSocket,
       onWarning: output.note,
@@ -73,7 +86,7 @@ export async function runWorker(
       brokerUrl = openedUrl
       if (hasJoined) return output.note(`Reconnected to ${brokerUrl}.`)
       hasJoined = true
-      if (isNew) announced = notes.created(mode, from)
+      if (found === 'missing') announced = notes.created(mode, from)
       else output.note(`Joined group ${group} of ${topic} (${mode}). Waiting for records; Ctrl-C stops.`)
       void notes.watch(memberId, signal)
       if (mode === 'ordered' && concurrency > partitions.length)
@@ -91,22 +104,33 @@ export async function runWorker(
       signal,
       onOpen,
       onError: rethrow,
+      limit: batch ?? 1,
+      waitMs: batch === undefined ? 0 : batchWait,
     }
-    await client.work(topic, workOptions, async (record) => {
+    await client.workBatch(topic, workOptions, async (records) => {
       await announced
-      if (signal.aborted || record.signal.aborted) record.release()
-      else await handler(record, brokerUrl)
+      // A slow reader slows the worker down, instead of filling its memory.
+      await output.flushed()
+      if (signal.aborted || records.some((record) => record.signal.aborted)) {
+        for (const record of records) record.release({ delayMs: 0 })
+        return
+      }
+      const handling = handler(records, brokerUrl)
+      handlers.add(handling)
+      await handling.finally(() => handlers.delete(handling))
     })
   } catch (error) {
     if (error === signal.reason) return
     if (!(error instanceof SynodProblem)) throw error
     const { problem } = error
     throw new ProblemError(problem.status, { ...problem, hint: HINTS[problem.code] ?? problem.hint })
+  } finally {
+    await Promise.allSettled(handlers)
   }
 }
 
 /** `url`, then the other brokers that respond. Behind a tunnel, their addresses could lead to a different cluster. */
-async function brokerUrls({ url, signal }: WorkerOptions): Promise<string[]> {
+async function brokerUrls({ url, signal }: RunOptions): Promise<string[]> {
   const { id, brokers } = await readCluster(url, { signal }).catch((error: unknown) => {
     // An anonymous caller may not list the brokers.
     if (isUnauthenticated(error)) return { id: '', brokers: [] }
@@ -124,10 +148,13 @@ async function brokerUrls({ url, signal }: WorkerOptions): Promise<string[]> {
 }
 
 /** The worker does not create the group with PUT, because that would bypass `autoCreateGroups`. */
-function isMissing(topic: string, { url, group, signal }: WorkerOptions): Promise<boolean> {
-  return callJson(url, groupPath({ topic, name: group }), { signal }).then(
-    () => false,
-    (error: unknown) => error instanceof ProblemError && error.problem.code === 'group-not-found',
+function findGroup(
+  topic: string,
+  { url, group, signal }: RunOptions,
+): Promise<GroupInfoJson | 'missing' | 'unknown'> {
+  return callJson<GroupInfoJson>(url, groupPath({ topic, name: group }), { signal }).catch(
+    (error: unknown) =>
+      error instanceof ProblemError && error.problem.code === 'group-not-found' ? 'missing' : 'unknown',
   )
 }
 

@@ -1,163 +1,159 @@
-import { spawn, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import { keyBytesOf, type GroupRecord } from '../../../clients/typescript/src/client.ts'
-import type { ClientOptions } from '../commands/client-options.ts'
-import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
-import { printable } from '../output.ts'
+import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
+import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
+import { setupProblem, startProblem } from './command-check.ts'
+import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
+import { exitResult, parseAnswers, type Result } from './command-outcome.ts'
+import { CommandProcess, type Ending } from './command-process.ts'
+import { Guard } from './guard.ts'
+import { Pipes } from './pipes.ts'
+import type { WorkerOutput } from './worker-output.ts'
+import type { WorkerStop } from './worker-stop.ts'
 
-/** The time between SIGTERM and SIGKILL. */
-const GRACE_MS = 2_000
-/** A background process can keep the command's standard error open after the command has exited. */
-const DRAIN_MS = 200
-const STDERR_TAIL_BYTES = 4_096
+/** A service manager signals all processes of a service, so a command can end before its worker hears of the stop. */
+const STOP_WAIT_MS = { afterSignal: 1_000, afterOtherFailure: 20 }
+const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
+/** The variables of a record without a key and headers are smaller than this. */
+const PLAIN_VARIABLES_BYTES = 1_024
 
-export interface CommandResult {
-  readonly outcome: 'done' | 'failed' | 'released' | 'lost'
-  readonly reason?: string
+const STOPPING = givenBack('the worker is stopping')
+
+export interface CommandOptions {
+  readonly json?: boolean
+  readonly batch?: number
 }
 
-/** The command of `synod work`, which runs once per record. */
+/** The command of `synod work`. It runs once per record or batch, and decides whether a failure is the record's or the worker's. */
 export class RecordCommand {
+  readonly #words: readonly string[]
   readonly #program: string
-  readonly #args: readonly string[]
-  readonly #options: ClientOptions
-  readonly #children = new Set<ChildProcess>()
-  #isKilled = false
+  readonly #options: CommandOptions
+  readonly #stop: WorkerStop
+  readonly #output: WorkerOutput
+  readonly #guard: Guard
+  readonly #pipes = Pipes.areNeeded ? new Pipes() : undefined
+  readonly #inherited = inheritedVariables()
+  readonly #running = new Map<CommandProcess, GroupBatch>()
+  #isTerminating = false
 
-  /** Throws CommandError if the program does not exist or is not executable. */
-  constructor([program = '', ...args]: readonly string[], options: ClientOptions) {
-    checkProgram(program)
-    this.#program = program
-    this.#args = args
+  /** Throws CommandError if the program cannot run. */
+  constructor(words: readonly string[], options: CommandOptions, stop: WorkerStop, output: WorkerOutput) {
+    this.#words = words
+    this.#program = words[0] ?? ''
     this.#options = options
+    this.#stop = stop
+    this.#output = output
+    const problem = setupProblem(this.#program)
+    if (problem !== undefined) throw problem
+    this.#guard = new Guard((why) =>
+      stop.request(
+        new CommandError(EXIT.tryAgain, `The shell that guards the commands has ended (${why}).`, {
+          hint: 'Without it, a command could outlive its worker. Start the worker again.',
+        }),
+      ),
+    )
   }
 
   get runningCount(): number {
-    return this.#children.size
+    return this.#running.size
   }
 
-  /** If the command cannot be started, this releases the record and throws CommandError. */
-  async run(record: GroupRecord, brokerUrl: string): Promise<CommandResult> {
-    const { code, signal, lastLine } = await this.#spawn(record, brokerUrl).catch((cause: unknown) => {
-      record.release()
-      const hint =
-        codeOf(cause) === 'ENOENT' ? 'Check that the file and the interpreter in its first line exist. ' : ''
-      throw new CommandError(
-        EXIT.usage,
-        `Cannot start '${this.#program}': ${codeOf(cause) || messageOf(cause)}.`,
-        {
-          hint: `${hint}The record was released, so this attempt does not count.`,
-        },
-      )
-    })
-    if (record.signal.aborted)
-      return { outcome: 'lost', reason: 'its lease ended, so the command was stopped' }
-    if (code === 0) return { outcome: 'done' }
-    const ending = signal === null ? `exit code ${code}` : `killed by ${signal}`
-    const reason = lastLine === '' ? ending : `${ending}: ${printable(lastLine)}`
-    return { outcome: code === EXIT.tryAgain || this.#isKilled ? 'released' : 'failed', reason }
+  /** Their records are released once the processes are gone. */
+  terminateAll(graceMs?: number): void {
+    this.#isTerminating = true
+    for (const run of this.#running.keys()) run.terminate(graceMs)
   }
 
-  killAll(): void {
-    this.#isKilled = true
-    for (const child of this.#children) signalGroup(child, 'SIGKILL')
-  }
-
-  async #spawn(record: GroupRecord, brokerUrl: string) {
-    const child = spawn(this.#program, this.#args, {
-      // The command inherits SYNOD_KEY and SYNOD_CA_FILE, so that it can call the cluster like its worker.
-      env: { ...process.env, ...environmentOf(record), SYNOD_URL: brokerUrl },
-      stdio: ['pipe', this.#options.json === true ? process.stderr : 'inherit', 'pipe'],
-      // In its own process group, the command does not get the terminal's Ctrl-C and can finish.
-      detached: true,
-    })
-    // The command need not read its input.
-    child.stdin?.on('error', () => undefined).end(record.rawValue())
-    const lastLine = forwardStderr(child)
-    let timer: NodeJS.Timeout | undefined
-    const terminate = (): void => {
-      signalGroup(child, 'SIGTERM')
-      timer = setTimeout(() => signalGroup(child, 'SIGKILL'), GRACE_MS)
-    }
-    record.signal.addEventListener('abort', terminate)
-    this.#children.add(child)
+  /** Returns a result for each record. */
+  async run(records: GroupBatch, brokerUrl: string): Promise<Result[]> {
+    const forAll = (result: Result) => records.map((record) => abortResult(record) ?? result)
+    const { variables, input } =
+      this.#options.batch === undefined ? recordInput(records[0] as GroupRecord) : batchInput(records)
+    let ending: Ending
     try {
-      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
-      return { code, signal, lastLine: await lastLine() }
-    } finally {
-      clearTimeout(timer)
-      record.signal.removeEventListener('abort', terminate)
-      this.#children.delete(child)
+      ending = await this.#execute(records, { ...this.#inherited, ...variables, SYNOD_URL: brokerUrl }, input)
+    } catch (error) {
+      if (codeOf(error) === 'E2BIG' && JSON.stringify(variables).length > PLAIN_VARIABLES_BYTES)
+        return forAll({
+          outcome: 'failed',
+          reason: 'its key and headers do not fit into the environment (E2BIG)',
+        })
+      this.#stop.request(startProblem(this.#program, error))
+      return forAll(givenBack('the command could not start'))
     }
-  }
-}
-
-/** Returns a function that gives the last line of standard error, after the command has exited. */
-function forwardStderr(child: ChildProcess): () => Promise<string> {
-  let tail = Buffer.alloc(0)
-  child.stderr?.on('data', (data: Buffer) => {
-    child.stderr?.pause()
-    process.stderr.write(data, () => child.stderr?.resume())
-    tail = Buffer.concat([tail, data]).subarray(-STDERR_TAIL_BYTES)
-  })
-  const closed = new Promise((resolve) => child.once('close', resolve))
-  return async () => {
-    await Promise.race([closed, delay(DRAIN_MS)])
-    return (
-      tail
-        .toString()
-        .trim()
-        .split(/[\r\n]/)
-        .at(-1) ?? ''
-    )
-  }
-}
-
-function environmentOf(record: GroupRecord): Record<string, string> {
-  const { topic, partition, offset, attempt, key = '' } = record
-  return {
-    SYNOD_TOPIC: topic,
-    SYNOD_PARTITION: String(partition),
-    SYNOD_OFFSET: String(offset),
-    SYNOD_ATTEMPT: String(attempt),
-    // A variable cannot hold NUL.
-    SYNOD_RECORD_KEY: key.includes('\0') ? '' : key,
-    SYNOD_RECORD_KEY_BASE64: Buffer.from(keyBytesOf(record) ?? []).toString('base64'),
-  }
-}
-
-function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
-  try {
-    if (pid !== undefined) process.kill(-pid, signal)
-  } catch {
-    // The process group is already gone.
-  }
-}
-
-/** Without this check, a typo would show only when the first record arrives. */
-function checkProgram(program: string): void {
-  const isPath = program.includes('/')
-  const folders = isPath ? [''] : (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter)
-  if (folders.some((folder) => isExecutable(join(folder, program)))) return
-  if (isPath && existsSync(program))
-    throw new CommandError(EXIT.usage, `'${program}' is not an executable file.`, {
-      hint: `If it is a script, run: chmod +x ${program}`,
+    if (ending.isOutputLost) return forAll(givenBack('its output could not be written'))
+    const { named, rest } = parseAnswers(ending.answers, records.map(idOf))
+    const byExit = ending.isCut ? STOPPING : await this.#exitResult(ending, records.length - named.size)
+    const others = byExit === STOPPING ? byExit : (rest ?? byExit)
+    return records.map((record) => {
+      const result = named.get(idOf(record)) ?? others
+      const aborted = abortResult(record)
+      // Finished work is worth an ack even after its lease was lost.
+      return aborted === undefined || (aborted.outcome === 'lost' && result.outcome === 'done')
+        ? result
+        : aborted
     })
-  throw new CommandError(EXIT.usage, `The command '${program}' was not found.`, {
-    hint: existsSync(program)
-      ? `To run the file in this folder, write ./${program}`
-      : "Check its name. For pipes and variables, use: -- sh -c '…'",
-  })
+  }
+
+  async #execute(records: GroupBatch, env: NodeJS.ProcessEnv, input: Uint8Array | string): Promise<Ending> {
+    const { out, err } = this.#output
+    const isJson = this.#options.json === true
+    const pipes = await this.#pipes?.open()
+    // A retry can arrive while the attempt that timed out is still in its grace period.
+    for (const [run, earlier] of this.#running)
+      if (run.isTerminating && overlaps(earlier, records)) run.terminate(0)
+    const run = new CommandProcess({
+      words: this.#words,
+      env,
+      input,
+      pipes,
+      guard: this.#guard,
+      out: isJson ? err : process.stdout.isTTY ? undefined : out,
+      err,
+      isOutputNeeded: !isJson,
+    })
+    // The loss of one record must not cost the others of its batch their work.
+    const onAbort = (): void => {
+      if (this.#isTerminating || records.every(({ signal }) => signal.aborted)) run.terminate()
+    }
+    for (const { signal } of records) signal.addEventListener('abort', onAbort)
+    onAbort()
+    this.#running.set(run, records)
+    return run.ended.finally(() => this.#running.delete(run))
+  }
+
+  /** A failure counts only if the worker is in order. */
+  async #exitResult(ending: Ending, recordCount: number): Promise<Result> {
+    const result = exitResult(ending, recordCount)
+    if (result.outcome !== 'failed') return result
+    const problem = setupProblem(this.#program)
+    if (problem !== undefined) this.#stop.request(problem)
+    const isSignal = STOP_SIGNALS.some(
+      (name) => ending.signal === name || ending.code === 128 + constants.signals[name],
+    )
+    const untilMs = performance.now() + (isSignal ? STOP_WAIT_MS.afterSignal : STOP_WAIT_MS.afterOtherFailure)
+    while (!this.#stop.signal.aborted && performance.now() < untilMs)
+      await delay(STOP_WAIT_MS.afterOtherFailure)
+    return this.#stop.signal.aborted ? STOPPING : result
+  }
 }
 
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
+function givenBack(reason: string): Result {
+  return { outcome: 'released', reason, delayMs: 0 }
+}
+
+/** The library has already settled a record whose signal is aborted, and has warned about it. */
+function abortResult({ signal }: GroupRecord): Result | undefined {
+  if (!signal.aborted) return undefined
+  return (signal.reason as LeaseLost).kind === 'timeout'
+    ? { outcome: 'failed', reason: "stopped at the group's time limit" }
+    : { outcome: 'lost', reason: 'its lease has ended' }
+}
+
+/** In an ordered group, whose records have a fence, two commands must not even share a partition. */
+function overlaps(some: GroupBatch, others: GroupBatch): boolean {
+  const placeOf = (record: GroupRecord) => (record.fence === undefined ? idOf(record) : record.partition)
+  const places = new Set(some.map(placeOf))
+  return others.some((record) => places.has(placeOf(record)))
 }

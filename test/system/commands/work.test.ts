@@ -1,67 +1,20 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { test, type TestContext } from 'node:test'
+import type { TestContext } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { SECOND_SIGNAL_AFTER_MS } from '../../../src/cli/signals.ts'
-import { MAIN, startDev } from '../../support/dev-cluster.ts'
+import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { launchBroker } from '../../support/served-broker.ts'
-import { tempDir } from '../../support/temp-dir.ts'
-import { call, createTopic, json } from '../api.ts'
-
-const PATIENCE_MS = 25_000
-const LONG_NUMBER = '{"id": 12345678901234567890}'
-/** Runs until the test creates the file `go`, or removes the folder. */
-const GATED = 'echo "began $SYNOD_OFFSET"; while [ -e send-mail ] && [ ! -e go ]; do sleep 0.05; done'
-
-/** A topic with these records (as JSON), and a folder with `script` as ./send-mail. */
-async function openScene(
-  t: TestContext,
-  url: string,
-  topic: string,
-  records: readonly string[],
-  script = '',
-) {
-  const folder = tempDir(t)
-  const write = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o755 })
-  write('send-mail', `#!/bin/sh\n${script}\n`)
-  await createTopic(url, topic, { partitions: 1 })
-  const put = async (...more: readonly string[]) => {
-    const answer = await call(url, `/v1/topics/${topic}/batches`, {
-      ...json('POST', {}),
-      body: `{"records":[${more.join(',')}]}`,
-    })
-    assert.equal(answer.status, 201)
-  }
-  await put(...records)
-  return {
-    put,
-    write,
-    read: (name: string) => readFileSync(join(folder, name), 'latin1'),
-    group: (method = 'GET', path = '') => call(url, `/v1/topics/${topic}/groups/mailer${path}`, { method }),
-    synod: (line: string) => startSynod(t, url, folder, line),
-  }
-}
-
-function startSynod(t: TestContext, url: string, cwd: string, line: string) {
-  const env = { PATH: process.env['PATH'], SYNOD_URL: url }
-  const child = spawn(process.execPath, [MAIN, ...line.split(' ')], { cwd, env, detached: true })
-  t.after(() => child.kill('SIGKILL'))
-  const said = { out: '', err: '' }
-  child.stdout.on('data', (data: Buffer) => (said.out += data.toString()))
-  child.stderr.on('data', (data: Buffer) => (said.err += data.toString()))
-  return {
-    child,
-    said,
-    code: once(child, 'close').then(([code]) => code as number),
-    prints: (pattern: RegExp) => within(PATIENCE_MS, () => assert.match(said.out + said.err, pattern)),
-    // A terminal signals the whole process group.
-    ctrlC: () => process.kill(-child.pid!, 'SIGINT'),
-  }
-}
+import { call, json } from '../api.ts'
+import {
+  GATED,
+  LONG_NUMBER,
+  openScene,
+  PATIENCE_MS,
+  startSynod,
+  testCases,
+  type Cases,
+} from './work-scene.ts'
 
 /** The first worker is killed in the middle of record 2, together with its command. A second one finishes the topic. */
 async function killWorker(t: TestContext, url: string, mode: string): Promise<void> {
@@ -81,7 +34,6 @@ async function killWorker(t: TestContext, url: string, mode: string): Promise<vo
   await within(PATIENCE_MS, async () => assert.equal((await scene.group()).body['lag'], 3))
   first.child.kill('SIGKILL')
   await once(first.child, 'exit')
-  process.kill(Number(scene.read('pid')), 'SIGKILL')
   assert.equal(scene.read('sent'), '0\n1\n')
 
   scene.synod(`work ${topic} --group mailer -- ./send-mail`)
@@ -90,7 +42,7 @@ async function killWorker(t: TestContext, url: string, mode: string): Promise<vo
   assert.deepEqual(mode === 'queue' ? sent.sort() : sent, offsets)
 }
 
-const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<void>>> = {
+const CASES: Cases = {
   async 'work passes the exact value and the variables to its command'(t, url) {
     const records = [`{"key":"ada","value":${LONG_NUMBER}}`, '{"key":"\\u0000","base64":"AP8="}', '{}']
     const script =
@@ -123,6 +75,81 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
         { partition: 0, offset: 0, attempt: 2, outcome: 'done' },
       ],
     )
+  },
+
+  async 'a command gets the headers and the content type, and can tell a tombstone from an empty value'(
+    t,
+    url,
+  ) {
+    const records = [
+      '{"text":"","contentType":"text/csv","headers":{"trace-id":"a b","odd":"x\\u0000"},"headersBase64":{"raw":"/w=="}}',
+      '{}',
+    ]
+    const script = `printf '%s|' "$SYNOD_TOMBSTONE" "$SYNOD_CONTENT_TYPE" "$SYNOD_HEADER_TRACE_ID" "$SYNOD_HEADER_ODD" \\
+      "$SYNOD_HEADERS" "$SYNOD_HEADERS_BASE64" "\${SYNOD_TOPIC_ID:+id}" "\${SYNOD_SOURCE:+source}"; echo`
+    const worker = (await openScene(t, url, 'headers', records, script)).work(
+      '',
+      'SYNOD_HEADER_ODD=stale exec "$@"',
+    )
+    await worker.prints(/^1.*\n/m)
+    assert.deepEqual(worker.said.out.split('\n'), [
+      '|text/csv|a b||{"trace-id":"a b","odd":"x\\u0000"}|{"raw":"/w=="}|id|source|',
+      '1||||{}|{}|id|source|',
+      '',
+    ])
+  },
+
+  async 'a command can open its descriptors by name, and gets no input that an earlier one has left'(t, url) {
+    const large = 'x'.repeat(900_000)
+    const script = `set -e; [ $((SYNOD_OFFSET % 2)) = 0 ] && exit
+      [ "$(uname)" != Linux ] || [ -p /dev/stdin ]
+      cat /dev/stdin > /dev/stdout; echo note > /dev/stderr; echo done > /dev/fd/3`
+    const scene = await openScene(t, url, 'pipes', [`{"text":"${large}"}`], script)
+    await scene.put(`{"text":"${large}"}`)
+    await scene.put(...Array.from({ length: 40 }, () => '{"text":"y"}'))
+    const worker = scene.work()
+    await worker.prints(/0@41 done/)
+    worker.ctrlC()
+    assert.equal(await worker.code, 0)
+    assert.match(worker.said.err, /note\n0@41 done\n[^]*Stopped: 42 done\./)
+    assert.ok(worker.said.out === large + 'y'.repeat(20))
+  },
+
+  async 'exit code 65 parks a record, and a command can choose how long its record is postponed'(t, url) {
+    const script = `case $SYNOD_OFFSET in 0) echo 'release 10m' >&3 ;; 1) echo no address >&2; exit 65 ;; esac
+      [ $SYNOD_OFFSET != 2 ] || [ -e seen ] || { touch seen; exit 75; }`
+    const scene = await openScene(t, url, 'verdicts', ['{}', '{}', '{}'], script)
+    const worker = scene.work('--mode queue')
+    // With the default delay, 0@0 would have come again before 0@2.
+    await worker.prints(/0@2 done/)
+    assert.deepEqual(worker.said.err.match(/^0@[01].*/gm), [
+      '0@0 released: postponed by 10 min',
+      '0@1 parked: exit code 65: no address',
+    ])
+    assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /"exit code 65: no address"/)
+  },
+
+  async 'a batch is lines of JSON, and its command can decide each record'(t, url) {
+    const script = `cat > input; echo '0@1 park no stock' >&3; echo '0@2 release 1h' >&3`
+    const scene = await openScene(t, url, 'batch', [`{"value":${LONG_NUMBER}}`, '{}', '{}', '{}'], script)
+    const worker = scene.work('--mode queue --batch 4 --batch-wait 1m')
+    await worker.prints(/0@0 done\n0@1 parked: no stock\n0@2 released.*\n0@3 done\n/)
+    worker.ctrlC()
+    assert.equal(await worker.code, 0)
+    assert.match(
+      scene.read('input'),
+      /^\{"id":"0@0",.*12345678901234567890\}\}\n(\{"id":"0@[123]",.*\}\n){3}$/,
+    )
+    const { body } = await scene.group()
+    assert.deepEqual([body['lag'], body['parked']], [1, 1])
+  },
+
+  async 'in an ordered batch, the records after a failure come again'(t, url) {
+    const script = `grep -c . >> sizes; [ -e seen ] || { touch seen; echo '0@1 fail' >&3; }`
+    const scene = await openScene(t, url, 'sequence', ['{}', '{}', '{}'], script)
+    const worker = scene.work('--batch 10')
+    await worker.prints(/0@0 done\n0@1 failed.*\n0@2 released.*\n0@1 done on attempt 2\n0@2 done\n/)
+    assert.equal(scene.read('sizes'), '3\n1\n1\n')
   },
 
   async 'work says that it created the group, is on standby, or is paused'(t, url) {
@@ -196,7 +223,7 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
   'kill -9 of a worker of an ordered group loses no record': (t, url) => killWorker(t, url, 'ordered'),
   'kill -9 of a worker of a queue loses no record': (t, url) => killWorker(t, url, 'queue'),
 
-  async 'a command that cannot start uses no attempt'(t, url) {
+  async 'a command that cannot start creates no group'(t, url) {
     const scene = await openScene(t, url, 'typo', ['{}'])
     const missing = scene.synod('work typo --group mailer --mode queue -- send-mail')
     assert.equal(await missing.code, 64)
@@ -206,7 +233,7 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
     const broken = scene.synod('work typo --group mailer --mode queue --concurrency 2 -- ./send-mail')
     assert.equal(await broken.code, 64)
     assert.match(broken.said.err, /interpreter/)
-    assert.equal((await scene.group('POST', '/next')).headers.get('synod-attempt'), '1')
+    assert.equal((await scene.group()).status, 404)
   },
 
   async 'work stops its command when the lease is lost'(t, url) {
@@ -234,15 +261,4 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
   },
 }
 
-test('synod work and synod tail --group', { concurrency: true }, async (t) => {
-  const broker = await launchBroker(tempDir(t))
-  try {
-    await Promise.all(
-      Object.entries(CASES).map(([name, run]) =>
-        t.test(name, { timeout: 90_000 }, (each) => run(each, broker.url)),
-      ),
-    )
-  } finally {
-    await broker.stop()
-  }
-})
+testCases('synod work and synod tail --group', CASES)

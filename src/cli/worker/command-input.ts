@@ -1,0 +1,63 @@
+import { keyBytesOf, type GroupBatch, type GroupRecord } from '../../../clients/typescript/src/client.ts'
+import { escapeLineSeparators, onOneLine } from '../../types/json-line.ts'
+
+export interface CommandInput {
+  readonly variables: Readonly<Record<string, string>>
+  readonly input: Uint8Array | string
+}
+
+export function idOf({ partition, offset }: GroupRecord): string {
+  return `${partition}@${offset}`
+}
+
+/** The command inherits SYNOD_KEY and SYNOD_CA_FILE, so that it can call the cluster like its worker. */
+export function inheritedVariables(): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_HEADER_')))
+}
+
+export function recordInput(record: GroupRecord): CommandInput {
+  const { headers = {}, headersBase64 = {} } = record
+  const value = record.rawValue()
+  const variables: Record<string, string> = {
+    ...topicVariables(record),
+    SYNOD_PARTITION: String(record.partition),
+    SYNOD_OFFSET: String(record.offset),
+    SYNOD_ATTEMPT: String(record.attempt),
+    SYNOD_SOURCE: record.source,
+    SYNOD_FENCE: String(record.fence ?? ''),
+    SYNOD_TIMESTAMP: record.timestamp,
+    SYNOD_TOMBSTONE: value === undefined ? '1' : '',
+    SYNOD_CONTENT_TYPE: withoutNul(record.contentType),
+    SYNOD_RECORD_KEY: withoutNul(record.key),
+    SYNOD_RECORD_KEY_BASE64: Buffer.from(keyBytesOf(record) ?? []).toString('base64'),
+    SYNOD_HEADERS: JSON.stringify(headers),
+    SYNOD_HEADERS_BASE64: JSON.stringify(headersBase64),
+  }
+  for (const [name, text] of Object.entries(headers))
+    variables[`SYNOD_HEADER_${name.toUpperCase().replaceAll(/\W/g, '_')}`] = withoutNul(text)
+  return { variables, input: value ?? '' }
+}
+
+export function batchInput(records: GroupBatch): CommandInput {
+  const lines = records.map((record) => `{"id":"${idOf(record)}",${recordLine(record).slice(1)}\n`)
+  return {
+    variables: topicVariables(records[0] as GroupRecord),
+    input: escapeLineSeparators(lines.join('')),
+  }
+}
+
+/** Uses the source of a JSON value, because parsing has rounded its long numbers. */
+export function recordLine(record: GroupRecord): string {
+  const line = JSON.stringify({ ...record, value: undefined })
+  if (record.value === undefined) return line
+  return `${line.slice(0, -1)},"value":${onOneLine(new TextDecoder().decode(record.rawValue()))}}`
+}
+
+function topicVariables({ topic, topicId }: GroupRecord): Record<string, string> {
+  return { SYNOD_TOPIC: topic, SYNOD_TOPIC_ID: topicId }
+}
+
+/** A variable cannot hold NUL, and a part of the text would mislead. */
+function withoutNul(text = ''): string {
+  return text.includes('\0') ? '' : text
+}

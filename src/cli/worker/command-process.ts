@@ -1,0 +1,189 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { closeSync } from 'node:fs'
+import type { Readable, Writable } from 'node:stream'
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
+import type { Guard, Watch } from './guard.ts'
+import type { CommandPipes } from './pipes.ts'
+import type { Outlet } from './worker-output.ts'
+
+/** The time between SIGTERM and SIGKILL. */
+const GRACE_MS = 2_000
+const GONE_CHECK_MS = 20
+/** A background process can keep the command's output open after the command has exited. */
+const DRAIN_MS = 200
+/** More than a pipe and its stream can hold. */
+const DRAIN_BYTES = 2 * 1_024 * 1_024
+const STDERR_TAIL_BYTES = 32_768
+/** Enough for a reason for each record of the largest batch. */
+const ANSWERS_BYTES_MAX = 4 * 1_024 * 1_024
+
+export interface Launch {
+  readonly words: readonly string[]
+  readonly env: NodeJS.ProcessEnv
+  readonly input: Uint8Array | string
+  /** Without them, the command gets sockets. */
+  readonly pipes: CommandPipes | undefined
+  readonly guard: Guard
+  /** Undefined lets the command write to the worker's terminal itself. */
+  readonly out: Outlet | undefined
+  readonly err: Outlet
+  /** Whether standard output is a result, without which the work is not done. */
+  readonly isOutputNeeded: boolean
+}
+
+export interface Ending {
+  readonly code: number | null
+  readonly signal: NodeJS.Signals | null
+  /** The end of standard error. */
+  readonly stderr: string
+  /** What the command wrote to descriptor 3. */
+  readonly answers: string
+  /** The worker ended the command, so its exit code means nothing. */
+  readonly isCut: boolean
+  readonly isOutputLost: boolean
+}
+
+/** One run of a command, with all processes that it starts. */
+export class CommandProcess {
+  /** Rejects if the command cannot be started. */
+  readonly ended: Promise<Ending>
+  readonly #watch: Watch
+  #pid: number | undefined
+  #hasExited = false
+  #termination: Promise<void> | undefined
+  #killAtMs = Infinity
+
+  constructor(launch: Launch) {
+    const runId = randomUUID()
+    this.#watch = launch.guard.watch(runId)
+    this.ended = this.#run(launch, runId).finally(() => this.#watch.end())
+  }
+
+  get isTerminating(): boolean {
+    return this.#termination !== undefined
+  }
+
+  /** Sends SIGTERM, and SIGKILL to the processes that are left after `graceMs`. */
+  terminate(graceMs = GRACE_MS): void {
+    if (this.#hasExited && !this.isTerminating) return
+    this.#killAtMs = Math.min(this.#killAtMs, performance.now() + graceMs)
+    this.#termination ??= this.#terminate()
+    if (graceMs === 0) this.#signal('SIGKILL')
+  }
+
+  async #terminate(): Promise<void> {
+    this.#signal('SIGTERM')
+    // A shell exits at once, while its children still clean up.
+    while (performance.now() < this.#killAtMs && this.#signal(0)) await delay(GONE_CHECK_MS)
+    this.#signal('SIGKILL')
+    this.#watch.kill()
+  }
+
+  async #run(launch: Launch, runId: string): Promise<Ending> {
+    const { pipes, out, err, isOutputNeeded } = launch
+    const child = await this.#spawn(launch, runId).catch((error: unknown) => {
+      for (const socket of pipes?.ours ?? []) socket.destroy()
+      throw error
+    })
+    const [stdin, stdout, stderr, fd3] = (pipes?.ours ?? child.stdio) as [
+      Writable,
+      Readable | null,
+      Readable,
+      Readable,
+    ]
+    // The command need not read its input.
+    stdin.on('error', () => undefined).write(launch.input, () => stdin.destroy())
+    let isOutputLost = false
+    let tail = Buffer.alloc(0)
+    const answers: Buffer[] = []
+    let answersBytes = 0
+    const relays = [
+      new Relay(stdout, async (data) => {
+        if ((await out?.write(data)) === true || !isOutputNeeded) return
+        isOutputLost = true
+        this.terminate()
+      }),
+      new Relay(stderr, (data) => {
+        tail = Buffer.concat([tail, data]).subarray(-STDERR_TAIL_BYTES)
+        return err.write(data)
+      }),
+      new Relay(fd3, (data) => {
+        answersBytes += data.length
+        if (answersBytes <= ANSWERS_BYTES_MAX) answers.push(data)
+      }),
+    ]
+    const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
+    this.#hasExited = true
+    stdin.destroy()
+    await this.#termination
+    await Promise.all(relays.map((relay) => relay.drain()))
+    if (answersBytes > ANSWERS_BYTES_MAX) answers.push(Buffer.from('\n(more than 4 MiB)'))
+    const texts = { stderr: tail.toString(), answers: Buffer.concat(answers).toString() }
+    return { code, signal, ...texts, isCut: this.isTerminating, isOutputLost }
+  }
+
+  async #spawn(
+    { words: [program = '', ...args], env, pipes, out }: Launch,
+    runId: string,
+  ): Promise<ChildProcess> {
+    const stdio = [0, 1, 2, 3].map((fd) =>
+      fd === 1 && out === undefined ? ('inherit' as const) : (pipes?.theirs[fd] ?? ('pipe' as const)),
+    )
+    let child: ChildProcess
+    try {
+      // In its own process group, the command does not get the terminal's Ctrl-C and can finish.
+      child = spawn(program, args, { env: { ...env, SYNOD_RUN_ID: runId }, stdio, detached: true })
+    } finally {
+      for (const fd of pipes?.theirs ?? []) closeSync(fd)
+    }
+    this.#pid = child.pid
+    if (child.pid === undefined) await once(child, 'spawn')
+    else this.#watch.started(child.pid)
+    return child
+  }
+
+  /** Returns whether the process group still exists. */
+  #signal(signal: NodeJS.Signals | 0): boolean {
+    try {
+      return this.#pid !== undefined && process.kill(-this.#pid, signal)
+    } catch {
+      return false
+    }
+  }
+}
+
+/** Passes on what a command writes, no faster than it is taken. */
+class Relay {
+  readonly #source: Readable | null
+  #lastWrite: unknown
+  #unpacedBytes = 0
+
+  constructor(source: Readable | null, write: (data: Buffer) => unknown) {
+    this.#source = source
+    source?.on('error', () => undefined)
+    source?.on('data', (data: Buffer) => {
+      this.#unpacedBytes -= data.length
+      if (this.#unpacedBytes < 0) source.pause()
+      this.#lastWrite = Promise.resolve(write(data)).then(() => source.resume())
+    })
+  }
+
+  /** After the command has exited, waits until all that it wrote is passed on. */
+  async drain(): Promise<void> {
+    const source = this.#source
+    if (source !== null && !source.closed) {
+      this.#unpacedBytes = DRAIN_BYTES
+      await new Promise<void>((resolve) => {
+        // On a busy machine, the timer can come before the last read.
+        const timer = setTimeout(() => void nextTurn().then(resolve), DRAIN_MS)
+        source.resume().once('close', () => {
+          clearTimeout(timer)
+          resolve()
+        })
+      })
+    }
+    await this.#lastWrite
+  }
+}

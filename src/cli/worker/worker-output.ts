@@ -1,0 +1,119 @@
+import { fstatSync, writeFileSync } from 'node:fs'
+import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { durationText } from '../output.ts'
+import type { WorkerStop } from './worker-stop.ts'
+
+const TICK_MS = 100
+/** How long a worker that is stopping waits for a reader that does not read. */
+const STOP_PATIENCE_MS = 5_000
+const CAUSES: Readonly<Record<string, string>> = {
+  EPIPE: 'its reader has ended',
+  ECONNRESET: 'its reader has ended',
+  ENOSPC: 'the disk is full',
+  EIO: 'its terminal or disk is gone',
+}
+
+/** Standard output and standard error of a worker. If one cannot be written, the worker stops. */
+export class WorkerOutput {
+  readonly out: Outlet
+  readonly err: Outlet
+  /** The group's time limit. It would fail one record after another while the worker waits for a reader. */
+  timeoutMs: number | null = null
+
+  constructor(stop: WorkerStop) {
+    const onBroken = (trouble: CommandError): void => stop.request(trouble)
+    this.out = new Outlet(process.stdout, 'standard output', onBroken)
+    this.err = new Outlet(process.stderr, 'standard error', onBroken)
+    setInterval(() => {
+      const patienceMs = Math.min(
+        (this.timeoutMs ?? Infinity) / 2,
+        stop.signal.aborted ? STOP_PATIENCE_MS : Infinity,
+      )
+      this.out.tick(patienceMs)
+      this.err.tick(patienceMs)
+    }, TICK_MS).unref()
+  }
+
+  readonly note = (text: string): void => void this.err.write(`${text}\n`)
+
+  /** Waits for the writes so far. */
+  async flushed(): Promise<void> {
+    await Promise.all([this.out.lastWrite, this.err.lastWrite])
+  }
+
+  /** Drops what a stalled reader has not taken, which would keep the process from exiting. */
+  async close(): Promise<void> {
+    await this.flushed()
+    setTimeout(() => process.exit(), TICK_MS).unref()
+  }
+}
+
+export class Outlet {
+  lastWrite = Promise.resolve(true)
+  readonly #stream: NodeJS.WriteStream & { readonly fd: number }
+  readonly #name: string
+  readonly #onBroken: (trouble: CommandError) => void
+  readonly #isFile: boolean
+  readonly #pending = new Set<(isWritten: boolean) => void>()
+  #stalledMs = 0
+  #isBroken = false
+
+  constructor(
+    stream: NodeJS.WriteStream & { readonly fd: number },
+    name: string,
+    onBroken: (trouble: CommandError) => void,
+  ) {
+    this.#stream = stream
+    this.#name = name
+    this.#onBroken = onBroken
+    this.#isFile = fstatSync(stream.fd).isFile()
+    stream.on('error', (error) => this.#fail(error))
+  }
+
+  /** Resolves with whether the data was written. After one failure, nothing more is. */
+  write(data: string | Uint8Array): Promise<boolean> {
+    this.lastWrite = new Promise((resolve) => {
+      if (this.#isBroken) return resolve(false)
+      this.#pending.add(resolve)
+      const onWritten = (error?: unknown): void => {
+        if (error !== undefined && error !== null) return this.#fail(error)
+        this.#stalledMs = 0
+        this.#pending.delete(resolve)
+        resolve(true)
+      }
+      if (!this.#isFile) return void this.#stream.write(data, onWritten)
+      try {
+        // Node's stream reports success when a full disk has taken only a part.
+        writeFileSync(this.#stream.fd, data)
+        onWritten()
+      } catch (error) {
+        onWritten(error)
+      }
+    })
+    return this.lastWrite
+  }
+
+  /** Counts ticks and not time, so that a pause of this process is not blamed on the reader. */
+  tick(patienceMs: number): void {
+    if (this.#pending.size === 0) return
+    if (this.#stalledMs >= patienceMs)
+      this.#break(`its reader has taken nothing for ${durationText(patienceMs)}`)
+    this.#stalledMs += TICK_MS
+  }
+
+  #fail(error: unknown): void {
+    this.#break(CAUSES[codeOf(error)] ?? messageOf(error), error)
+  }
+
+  #break(why: string, cause?: unknown): void {
+    this.#isBroken = true
+    this.#onBroken(
+      new CommandError(EXIT.tryAgain, `Cannot write to ${this.#name}: ${why}.`, {
+        hint: 'The worker has stopped. Its unfinished records were released, and have used no attempt.',
+        cause,
+      }),
+    )
+    for (const resolve of this.#pending) resolve(false)
+    this.#pending.clear()
+  }
+}
