@@ -87,12 +87,9 @@ export class CommandProcess {
       for (const socket of pipes?.ours ?? []) socket.destroy()
       throw error
     })
-    const [stdin, stdout, stderr, fd3] = (pipes?.ours ?? child.stdio) as [
-      Writable,
-      Readable | null,
-      Readable,
-      Readable,
-    ]
+    const streams = pipes?.ours ?? child.stdio
+    const stdin = streams[0] as Writable
+    const [stdout = null, stderr = null, fd3 = null] = streams.slice(1) as (Readable | null)[]
     // The command need not read its input.
     stdin.on('error', () => undefined).write(launch.input, () => stdin.destroy())
     let isOutputLost = false
