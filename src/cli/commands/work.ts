@@ -45,6 +45,7 @@ park REASON or release DELAY. To postpone a record: echo release 10m >&3
 With --batch, the command gets one line of JSON per record. Its exit code is
 for all of them, except those that it names by their "id":
   echo "0@17 park no such customer" >&3
+Exit code 65 parks only if one record is left, and is otherwise a failure.
 
 Limits belong to the group, and hold for all its workers:
   synod group set TOPIC NAME timeoutMs=60000 attemptsMax=5

@@ -2,7 +2,7 @@ import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
 import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
-import { setupProblem, startProblem } from './command-check.ts'
+import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
 import { exitResult, parseAnswers, type Result } from './command-outcome.ts'
 import { CommandProcess, type Ending } from './command-process.ts'
@@ -127,7 +127,7 @@ export class RecordCommand {
   async #exitResult(ending: Ending, recordCount: number): Promise<Result> {
     const result = exitResult(ending, recordCount)
     if (result.outcome !== 'failed') return result
-    const problem = setupProblem(this.#program)
+    const problem = setupProblem(this.#program) ?? innerProblem(this.#words, ending)
     if (problem !== undefined) this.#stop.request(problem)
     const isSignal = STOP_SIGNALS.some(
       (name) => ending.signal === name || ending.code === 128 + constants.signals[name],

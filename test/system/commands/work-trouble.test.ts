@@ -108,6 +108,15 @@ const CASES: Cases = {
     rmdirSync(join(folder, 'cwd'))
   }),
 
+  async 'a program that a shell does not find, unless the record has named it'(t, url) {
+    const scene = await openScene(t, url, 'inner', ['{"text":"no-such-job"}', '{"text":"true"}'])
+    await scene.create('queue', { attemptsMax: 1 })
+    const worker = scene.synod('work inner --group mailer -- sh -c $(cat)&&./no-such-file')
+    assert.equal(await worker.code, 64)
+    assert.match(worker.said.err, /0@0 failed: exit code 127[^]*'.\/no-such-file' was not found/)
+    await scene.assertUntouched(1)
+  },
+
   async 'too few descriptors'(t, url) {
     const scene = await openQueue(t, url, 'descriptors', GATED, { attemptsMax: 1 })
     await scene.put(...Array.from({ length: 39 }, () => '{}'))
