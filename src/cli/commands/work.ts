@@ -1,12 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
-import { jsonLine } from '../../types/json-line.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { countText, durationText } from '../output.ts'
-import { idOf } from '../worker/command-input.ts'
-import type { Result } from '../worker/command-outcome.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
+import { inOrder, resultLine, settle } from '../worker/record-results.ts'
 import { WorkerOutput } from '../worker/worker-output.ts'
 import { WorkerStop } from '../worker/worker-stop.ts'
 import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
@@ -14,12 +11,6 @@ import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from './clie
 interface WorkOptions extends WorkerOptions {
   /** In milliseconds. */
   readonly stopTimeout?: number
-}
-
-const BEHIND: Result = {
-  outcome: 'released',
-  reason: 'an earlier record of its partition is not done',
-  delayMs: 0,
 }
 
 const HELP = `
@@ -134,7 +125,9 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
       settle(record, result)
       counts[result.outcome]++
     }
-    const lines = results.map(([record, result]) => resultLine(record, result, options)).join('')
+    const lines = results
+      .map(([record, result]) => resultLine(record, result, options.json === true))
+      .join('')
     void (options.json === true ? output.out : output.err).write(lines)
   })
   const summary = Object.entries(counts)
@@ -147,26 +140,4 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
   await output.close()
   if (isInterrupted) throw new CommandError(EXIT.interrupted, `Interrupted: ${summary}.`)
   if (stop.trouble !== undefined) throw stop.trouble
-}
-
-/** In an ordered group, whose records have a fence, the records after one that is not done come again. */
-function inOrder(records: GroupBatch, results: readonly Result[]): [GroupRecord, Result][] {
-  const firstOpen = results.findIndex(({ outcome }) => outcome !== 'done')
-  return records.map((record, index) => {
-    const isBehind = record.fence !== undefined && firstOpen !== -1 && index > firstOpen
-    return [record, isBehind ? BEHIND : (results[index] as Result)]
-  })
-}
-
-function settle(record: GroupRecord, { outcome, reason, delayMs }: Result): void {
-  if (outcome === 'released') record.release({ delayMs })
-  else if (outcome === 'failed' || outcome === 'parked') record.fail({ reason, park: outcome === 'parked' })
-  // The library acknowledges the others together when the handler returns.
-  else if (outcome === 'done' && record.signal.aborted) record.done()
-}
-
-function resultLine(record: GroupRecord, { outcome, reason }: Result, { json }: WorkOptions): string {
-  const { partition, offset, attempt } = record
-  if (json === true) return jsonLine({ partition, offset, attempt, outcome, reason })
-  return `${idOf(record)} ${outcome}${attempt > 1 ? ` on attempt ${attempt}` : ''}${reason === undefined ? '' : `: ${reason}`}\n`
 }
