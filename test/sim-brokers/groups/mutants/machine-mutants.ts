@@ -44,9 +44,9 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A seek in a queue does not wait for the running leases.',
     rule: 'G3',
     swarm: { styles: ['queue'], adminActions: ['seek'] },
-    install: wrapping(QueueRecords, 'seek', (seek) => (partition, offset) => {
-      if (partition.records !== undefined) partition.records.counts.leased = 0
+    install: wrapping(QueueRecords, 'seek', (seek, self) => (partition, offset) => {
       seek(partition, offset)
+      self.finishSeek(partition)
     }),
   },
   {
