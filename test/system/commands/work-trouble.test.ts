@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, existsSync, mkdirSync, rmdirSync, rmSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import { within } from '../../support/eventually.ts'
@@ -30,12 +30,30 @@ async function pidsOf(worker: ReturnType<Scene['work']>): Promise<number[]> {
   return /pids (.*)/.exec(worker.said.out)![1]!.split(' ').map(Number)
 }
 
-/** In a container, an orphan can remain a zombie. */
+/** Without zombies, because in a container an orphan can remain one. A small Linux has no `ps`, and macOS has no /proc. */
+function livingProcesses(): { pid: number; parent: number }[] {
+  const statOf = (pid: string): string => {
+    try {
+      return readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/\(.*\) /s, '')
+    } catch {
+      return ''
+    }
+  }
+  const lines = existsSync('/proc/self/stat')
+    ? readdirSync('/proc').filter(Number).map(statOf)
+    : execFileSync('ps', ['-Ao', 'pid=,stat=,ppid='], { encoding: 'utf8' }).split('\n')
+  return lines
+    .map((line) => line.trim().split(/\s+/))
+    .flatMap(([pid, state = 'Z', parent]) =>
+      state.startsWith('Z') ? [] : { pid: Number(pid), parent: Number(parent) },
+    )
+}
+
 function areGone(pids: readonly number[]): Promise<void> {
   return within(PATIENCE_MS, () =>
-    assert.doesNotMatch(
-      spawnSync('ps', ['-o', 'stat=', '-p', pids.join(',')]).stdout.toString(),
-      /^\s*[^Z\s]/m,
+    assert.deepEqual(
+      livingProcesses().filter(({ pid }) => pids.includes(pid)),
+      [],
     ),
   )
 }
@@ -142,11 +160,8 @@ const CASES: Cases = {
     const [pid] = await pidsOf(worker)
     // Frozen, the worker finds the command dead whenever it handles its own signal.
     worker.child.kill('SIGSTOP')
-    for (const child of execFileSync('pgrep', ['-P', String(worker.child.pid)])
-      .toString()
-      .trim()
-      .split('\n'))
-      process.kill(Number(child), 'SIGTERM')
+    for (const child of livingProcesses())
+      if (child.parent === worker.child.pid) process.kill(child.pid, 'SIGTERM')
     await areGone([pid!])
     worker.child.kill('SIGCONT')
     worker.child.kill('SIGTERM')
