@@ -1,6 +1,7 @@
 package synod
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -43,11 +44,45 @@ func WithCAFile(path string) Option {
 	return func(client *Client) { client.access.caFile = path }
 }
 
+// WithCertificate authenticates with a client certificate, followed by its intermediate CAs, and its private key (both PEM).
+// Two empty paths change nothing.
+func WithCertificate(certFile, keyFile string) Option {
+	return func(client *Client) { client.access.certFile, client.access.keyFile = certFile, keyFile }
+}
+
+// TokenSpec is all optional.
+type TokenSpec struct {
+	// Grants is a subset of the key's grants, such as "read:orders". Nil means all of them.
+	Grants []string
+	// Subject names the token's user in the audit log.
+	Subject string
+	// ExpiresIn is one hour if zero.
+	ExpiresIn time.Duration
+}
+
+// Token is a short-lived credential, with the time at which it expires.
+type Token = generated.Token
+
+// CreateToken creates a token from the client's key.
+func (c *Client) CreateToken(ctx context.Context, spec TokenSpec) (Token, error) {
+	body := generated.TokenSpec{Subject: given(spec.Subject)}
+	if spec.Grants != nil {
+		body.Grants = &spec.Grants
+	}
+	if lifetimeMs := spec.ExpiresIn.Milliseconds(); spec.ExpiresIn != 0 {
+		body.ExpiresInMs = &lifetimeMs
+	}
+	response, err := c.api.CreateToken(ctx, body)
+	var token Token
+	err = decode(response, err, &token)
+	return token, err
+}
+
 // access holds the credentials that all calls and sockets of a client share.
 type access struct {
-	ask     func(context.Context) (string, error)
-	caFile  string
-	current atomic.Pointer[string]
+	ask                       func(context.Context) (string, error)
+	caFile, certFile, keyFile string
+	current                   atomic.Pointer[string]
 	// asking is a lock that a caller can stop waiting for.
 	asking chan struct{}
 }
@@ -68,40 +103,51 @@ func (a *access) secure(given *http.Client) (*http.Client, error) {
 			return nil, err
 		}
 	}
-	if key != nil || a.ask != nil {
+	if key != nil || a.ask != nil || a.certFile != "" {
 		// net/http would pass the credentials on to other ports, to subdomains and to plain HTTP.
 		secured.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	if a.caFile == "" {
+	if a.caFile == "" && a.certFile == "" && a.keyFile == "" {
 		return &secured, nil
 	}
-	var err error
-	secured.Transport, err = trusting(a.caFile, given.Transport)
-	return &secured, err
-}
-
-func trusting(caFile string, given http.RoundTripper) (http.RoundTripper, error) {
-	certificates, err := os.ReadFile(caFile)
-	if err != nil {
-		return nil, err
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(certificates) {
-		return nil, fmt.Errorf("%s holds no certificate in PEM format", caFile)
-	}
-	if given == nil {
-		given = http.DefaultTransport
-	}
-	transport, isPlain := given.(*http.Transport)
+	transport, isPlain := cmp.Or(given.Transport, http.DefaultTransport).(*http.Transport)
 	if !isPlain {
-		return nil, errors.New("WithCAFile needs an *http.Transport: set the CA in your own transport instead")
+		return nil, errors.New("WithCAFile and WithCertificate need an *http.Transport: set up TLS in your own transport instead")
 	}
 	transport = transport.Clone()
-	if transport.TLSClientConfig == nil {
-		transport.TLSClientConfig = &tls.Config{}
+	transport.TLSClientConfig = cmp.Or(transport.TLSClientConfig, &tls.Config{})
+	secured.Transport = transport
+	return &secured, errors.Join(a.trust(transport.TLSClientConfig), a.identify(transport.TLSClientConfig))
+}
+
+func (a *access) trust(config *tls.Config) error {
+	if a.caFile == "" {
+		return nil
 	}
-	transport.TLSClientConfig.RootCAs = roots
-	return transport, nil
+	certificates, err := os.ReadFile(a.caFile)
+	if err != nil {
+		return err
+	}
+	config.RootCAs = x509.NewCertPool()
+	if !config.RootCAs.AppendCertsFromPEM(certificates) {
+		return fmt.Errorf("%s holds no certificate in PEM format", a.caFile)
+	}
+	return nil
+}
+
+func (a *access) identify(config *tls.Config) error {
+	if (a.certFile == "") != (a.keyFile == "") {
+		return errors.New("WithCertificate needs both a certificate and its private key")
+	}
+	if a.certFile == "" {
+		return nil
+	}
+	certificate, err := tls.LoadX509KeyPair(a.certFile, a.keyFile)
+	if err != nil {
+		return fmt.Errorf("cannot use the certificate %s with the private key %s: %w", a.certFile, a.keyFile, err)
+	}
+	config.Certificates = []tls.Certificate{certificate}
+	return nil
 }
 
 func (a *access) set(credential string) error {

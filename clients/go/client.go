@@ -36,14 +36,14 @@ type Client struct {
 // Option changes how a client works.
 type Option func(*Client)
 
-// WithHTTPClient sets the HTTP client, for example for certificates or proxies. Do not set its Timeout, which would end
+// WithHTTPClient sets the HTTP client, for example for proxies. Do not set its Timeout, which would end
 // streams.
 func WithHTTPClient(httpClient *http.Client) Option {
 	return func(client *Client) { client.http = httpClient }
 }
 
 // WithLogger replaces slog.Default. While no broker can be reached, the client logs a warning with the reason, at most every
-// 30 seconds. Consumers also warn of failed records, trimmed records and unconfirmed acks.
+// 30 seconds. Consumers also warn of failed records, lost leases, late acks and trimmed records.
 func WithLogger(logger *slog.Logger) Option {
 	return func(client *Client) { client.logger = logger }
 }

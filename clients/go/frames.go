@@ -21,6 +21,7 @@ var errNoFrame = errors.New("malformed frame")
 type serverFrame struct {
 	group.Frame
 	Member    string             `json:"member"`
+	GroupID   string             `json:"groupId"`
 	Cursor    string             `json:"cursor"`
 	Positions []position         `json:"positions"`
 	Problem   *generated.Problem `json:"problem"`
@@ -33,9 +34,9 @@ type serverFrame struct {
 // forGroup adds what this package has decoded.
 func (f *serverFrame) forGroup() *group.Frame {
 	frame := f.Frame
-	frame.LostIDs = f.Lost.ids
+	frame.LostIDs, frame.LostCount = f.Lost.ids, f.Lost.count
 	for _, each := range f.records {
-		item := group.Item{Partition: each.record.Partition, Offset: each.record.Offset, Size: each.size, Record: each}
+		item := group.Item{Partition: each.record.Partition, Offset: each.record.Offset, Attempt: max(each.attempt, 1), Size: each.size, Record: each}
 		frame.Items = append(frame.Items, item)
 	}
 	return &frame

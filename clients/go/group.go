@@ -3,15 +3,15 @@ package synod
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"iter"
-	"runtime/debug"
-	"sync"
+	"time"
 
 	"synod.dev/client/generated"
+	"synod.dev/client/internal/group"
 )
 
-const concurrencyMax = 1_000
+var errClosed = errors.New("the consumer was closed during its loop")
 
 // GroupMode is how a group shares the records of its topic.
 type GroupMode = generated.GroupMode
@@ -31,10 +31,14 @@ type ConsumeOptions struct {
 	Mode GroupMode
 	// From is where a new group begins: "earliest" (also if empty), "latest", "-10", "time:2026-01-31T12:00:00Z".
 	From string
-	// Member names this process in ordered mode. If it restarts under that name within a lease, it keeps its partitions.
+	// Member names this process. In ordered mode, it keeps its partitions if it restarts under that name after a crash. In a
+	// queue, it is only a label.
 	Member string
-	// ManualAck requires a call of Done, Fail or Release for every record before the consumer is closed, even if the lease is
-	// lost. In ordered mode, the record's partition waits until then.
+	// StopTimeout is how long the records in progress may take after the context has ended. Then they are aborted and
+	// released. Zero means no limit.
+	StopTimeout time.Duration
+	// ManualAck requires a call of Done, Fail or Release for every record before the consumer is closed. The loop gets further
+	// records meanwhile, up to 5,000. In ordered mode, a record only counts as done once all before it in its partition are.
 	ManualAck bool
 }
 
@@ -45,127 +49,138 @@ type Consumer struct {
 	brokers    *brokers
 	topic      string
 	options    ConsumeOptions
+	batching   batching
 	membership *membership
 	// last awaits its automatic ack.
-	last *GroupRecord
+	last *group.Job
+	// isInterrupted means that the last wait ended without a record.
+	isInterrupted bool
 }
 
 // Consume reads a topic as part of a group. It joins when the first record is requested.
 func (c *Client) Consume(topic string, options ConsumeOptions) *Consumer {
-	return &Consumer{brokers: c.brokers, topic: topic, options: options}
+	return &Consumer{brokers: c.brokers, topic: topic, options: options, batching: singly}
+}
+
+// ConsumeBatchesOptions are optional, except for Group. See ConsumeOptions for the first five.
+type ConsumeBatchesOptions struct {
+	Group       string
+	Mode        GroupMode
+	From        string
+	Member      string
+	StopTimeout time.Duration
+	// Limit is the most records in a batch: 100 if zero, up to 1,000.
+	Limit int
+	// Wait is how long a record waits for its batch to fill: 100 ms if zero, not at all if negative, up to a minute.
+	Wait time.Duration
+}
+
+// ConsumeBatches is like Consumer.Records, but yields batches of at least one record. In ordered mode, they are consecutive
+// records of one partition.
+func (c *Client) ConsumeBatches(ctx context.Context, topic string, options ConsumeBatchesOptions) iter.Seq2[[]*GroupRecord, error] {
+	return func(yield func([]*GroupRecord, error) bool) {
+		consumer := c.Consume(topic, ConsumeOptions{options.Group, options.Mode, options.From, options.Member, options.StopTimeout, false})
+		consumer.batching = inBatches(options.Limit, options.Wait)
+		consumer.loop(ctx, yield)
+	}
 }
 
 // Records iterates until the loop is left, an error is yielded, or the context ends, which is not an error. Then it closes the
-// consumer. A record is done when the loop continues, so call Done before a break or a return.
+// consumer. A record is done when the loop continues, and has failed if the loop ends first: call Done before a break.
 func (c *Consumer) Records(ctx context.Context) iter.Seq2[*GroupRecord, error] {
 	return func(yield func(*GroupRecord, error) bool) {
-		defer c.Close()
-		record, err := c.Next(ctx)
-		for ; err == nil; record, err = c.Next(ctx) {
-			if !yield(record, nil) {
-				return
+		c.loop(ctx, func(records []*GroupRecord, err error) bool {
+			if err != nil {
+				return yield(nil, err)
 			}
-		}
-		// Close first, so that the acks are durable even if the error makes the program exit.
-		if closeErr := c.Close(); err == ctx.Err() {
-			err = closeErr
-		}
-		if err != nil {
-			yield(nil, err)
-		}
+			return yield(records[0], nil)
+		})
 	}
 }
 
 // Next acknowledges the previous record, unless ManualAck is set, and waits for another. If the context ends first, Next
 // returns its error and the consumer stays in the group.
 func (c *Consumer) Next(ctx context.Context) (*GroupRecord, error) {
-	if c.last != nil {
-		if err := c.last.lease.Complete(); err != nil {
-			return nil, err
-		}
-		c.last.lease.Finish()
-		c.last = nil
+	if err := c.join(); err != nil {
+		return nil, err
 	}
-	if c.membership == nil {
-		c.membership = join(c.brokers, c.topic, c.options)
+	records, err := c.next(ctx)
+	if err != nil {
+		return nil, err
 	}
-	record := c.membership.next(ctx)
-	if record == nil {
-		return nil, cmp.Or(c.membership.consumer.Err(), ctx.Err())
-	}
-	if !c.options.ManualAck {
-		c.last = record
-	}
-	return record, nil
+	return records[0], nil
 }
 
-// Close waits up to 10 seconds until the acks are durable, and leaves the group. Records that are not done are delivered again.
-// It returns the error that ended the subscription, if any. Calling Next afterwards joins again.
+// Close waits up to 10 seconds until the acks are durable, and leaves the group. Open records have failed, unless the last call
+// of Next has ended with its context: then they get StopTimeout, and are released. Close returns the error that ended the
+// subscription, if any. Calling Next afterwards joins again.
 func (c *Consumer) Close() error {
-	if c.membership == nil {
+	joined := c.membership
+	if joined == nil {
 		return nil
 	}
-	err := c.membership.leave()
-	c.membership, c.last = nil, nil
+	if c.isInterrupted {
+		joined.consumer.Stop()
+	}
+	// Without a deadline, a loop that collects records would wait for acks that it can no longer send.
+	if !c.isInterrupted || c.options.StopTimeout == 0 {
+		joined.consumer.Abandon()
+	}
+	c.membership, c.last, c.isInterrupted = nil, nil, false
+	return joined.wait()
+}
+
+func (c *Consumer) join() (err error) {
+	if c.membership == nil {
+		c.membership, err = join(c.brokers, c.topic, c.options, c.batching)
+	}
 	return err
 }
 
-// WorkOptions are optional, except for Group. See ConsumeOptions for the first four.
-type WorkOptions struct {
-	Group  string
-	Mode   GroupMode
-	From   string
-	Member string
-	// Concurrency is the most handlers that run at once: 1 if zero, up to 1,000. In ordered mode, one runs per partition.
-	Concurrency int
-	// OnError gets the error of a handler, on that handler's goroutine. If it is nil, the client logs a warning.
-	OnError func(record *GroupRecord, err error)
-}
-
-// Handler processes one record. The record is done if it returns nil, and has failed if it returns an error or panics.
-// The context ends when the lease is lost, but not when the worker stops.
-type Handler func(ctx context.Context, record *GroupRecord) error
-
-// Work calls the handler for this process's share of a group's records, each at least once. When the context ends, Work waits
-// for the running handlers and their acks, leaves the group, and returns nil. Its errors are those of a Consumer.
-func (c *Client) Work(ctx context.Context, topic string, options WorkOptions, handler Handler) error {
-	if options.Concurrency < 0 || options.Concurrency > concurrencyMax {
-		return fmt.Errorf("the concurrency must be from 1 to %d, not %d", concurrencyMax, options.Concurrency)
+func (c *Consumer) loop(ctx context.Context, yield func([]*GroupRecord, error) bool) {
+	if err := c.join(); err != nil {
+		yield(nil, err)
+		return
 	}
-	joined := join(c.brokers, topic, ConsumeOptions{
-		Group: options.Group, Mode: options.Mode, From: options.From, Member: options.Member,
-	})
-	if options.OnError == nil {
-		options.OnError = joined.warnOfFailure
-	}
-	var workers sync.WaitGroup
-	for range max(options.Concurrency, 1) {
-		workers.Go(func() {
-			defer joined.consumer.Stop()
-			for record := joined.next(ctx); record != nil; record = joined.next(ctx) {
-				if err := handle(handler, record); err != nil {
-					record.Fail(err)
-					options.OnError(record, err)
-				}
-				record.lease.Finish()
-			}
-		})
-	}
-	workers.Wait()
-	return joined.leave()
-}
-
-func handle(handler Handler, record *GroupRecord) (err error) {
-	ctx, cancel := context.WithCancel(record.Context())
-	defer cancel()
-	defer func() {
-		// A crash would cost the records of all other handlers an attempt too.
-		if value := recover(); value != nil {
-			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+	defer c.Close()
+	c.membership.consumer.StopAfter(ctx)
+	records, err := c.next(ctx)
+	for ; err == nil; records, err = c.next(ctx) {
+		if !yield(records, nil) {
+			return
 		}
-	}()
-	if err := handler(ctx, record); err != nil {
-		return err
 	}
-	return record.lease.Complete()
+	// Close first, so that the acks are durable even if the error makes the program exit.
+	if closeErr := c.Close(); err == ctx.Err() {
+		err = closeErr
+	}
+	if err != nil {
+		yield(nil, err)
+	}
+}
+
+func (c *Consumer) next(ctx context.Context) ([]*GroupRecord, error) {
+	if c.membership == nil {
+		return nil, errClosed
+	}
+	if c.last != nil {
+		if err := c.last.Complete(); err != nil {
+			return nil, err
+		}
+		c.last.Finish()
+		c.last = nil
+	}
+	for {
+		job := c.membership.consumer.Next(ctx)
+		if c.isInterrupted = job == nil; c.isInterrupted {
+			return nil, cmp.Or(c.membership.consumer.Err(), ctx.Err(), errClosed)
+		}
+		if records := recordsOf(job); len(records) > 0 {
+			if !c.options.ManualAck {
+				c.last = job
+			}
+			return records, nil
+		}
+		job.Finish()
+	}
 }

@@ -14,13 +14,22 @@ import (
 	"synod.dev/client/internal/group"
 )
 
-// ErrLeaseLost means that another worker may get the record. Test for it with errors.Is(context.Cause(ctx), ErrLeaseLost).
-var ErrLeaseLost = group.ErrLeaseLost
+// Test for these with errors.Is(context.Cause(ctx), ErrLeaseLost).
+var (
+	// ErrLeaseLost means that the work on a record should stop, and that another worker may get it. Every abort matches it.
+	ErrLeaseLost = group.ErrLeaseLost
+	// ErrTimeLimit also matches if the group's timeoutMs has passed.
+	ErrTimeLimit = group.ErrTimeLimit
+	// ErrStopping also matches if StopTimeout has passed, or the loop has ended.
+	ErrStopping = group.ErrStopping
+)
 
-// GroupRecord is a record that a group has leased to this process. Only the first call of Done, Fail, FailWithDelay or Release
-// counts. They do not wait for the broker.
+// GroupRecord is a record that a group has leased to this process. Only the first call that acknowledges, fails or releases
+// it counts. These calls do not wait for the broker.
 type GroupRecord struct {
 	Record
+	// TopicID changes if the topic is deleted and created again, and its offsets begin at 0 again.
+	TopicID string
 	// Attempt starts at 1.
 	Attempt int
 	// Source identifies the group and the partition. A seek changes it.
@@ -28,49 +37,57 @@ type GroupRecord struct {
 	// Fence grows with each new owner of the partition, so another system can use it to reject a former one. It is 0 in a queue.
 	Fence int64
 
-	lease    *group.Lease
-	isManual bool
+	lease *group.Lease
 }
 
-// Context ends with the cause ErrLeaseLost when another worker may get the record. From then on, only an explicit Done
+// recordsOf fails the records that cannot be decoded. Returning that error would end one worker of the group after the other.
+func recordsOf(job *group.Job) (records []*GroupRecord) {
+	for leases := job.Leases; len(records) < len(leases); {
+		lease := leases[len(records)]
+		received := lease.Record.(sizedRecord)
+		if received.err == nil {
+			records = append(records, &GroupRecord{received.record, job.TopicID, lease.Attempt, lease.Source, lease.Fence, lease})
+			continue
+		}
+		reason, _ := explain(undecodable(lease.Partition, lease.Offset, received.err))
+		leases = job.Skip(leases, len(records), reason)
+	}
+	return records
+}
+
+// Context ends with the cause ErrLeaseLost when the work on this record should stop. From then on, only an explicit Done
 // acknowledges it. It has the values of the context of the loop or worker.
 func (r *GroupRecord) Context() context.Context {
 	return r.lease.Context
 }
 
-// Done acknowledges the record. It fails if a produce From this record is still running, and with ErrLeaseLost if the consumer
-// has ended.
+// Done acknowledges the record. It fails if a produce From this record is still running, and with ErrLeaseLost after the time
+// limit or the end of the consumer.
 func (r *GroupRecord) Done() error {
-	err := r.lease.Done()
-	if err == nil {
-		r.settled()
-	}
-	return err
+	return r.lease.Done()
 }
 
-// Fail counts the attempt. The record is delivered again, or parked after the group's attemptsMax with the first 200 bytes of
-// the reason, which may be nil.
+// Fail counts the attempt. The record is delivered again, or parked after the group's attemptsMax or if the reason is a
+// *PermanentFailure. The group keeps 200 bytes of the reason, which may be nil.
 func (r *GroupRecord) Fail(reason error) {
-	r.lease.Fail(reason, nil)
-	r.settled()
+	text, isPermanent := explain(reason)
+	r.lease.Fail(text, nil, isPermanent)
 }
 
 // FailWithDelay is like Fail, but replaces the group's retry delay. The maximum is 12 hours.
 func (r *GroupRecord) FailWithDelay(reason error, delay time.Duration) {
-	r.lease.Fail(reason, &delay)
-	r.settled()
+	text, isPermanent := explain(reason)
+	r.lease.Fail(text, &delay, isPermanent)
 }
 
-// Release gives the record back without counting the attempt. It is delivered again at once.
+// Release gives the record back without counting the attempt. It is delivered again after a second.
 func (r *GroupRecord) Release() {
-	r.lease.Release()
-	r.settled()
+	r.lease.Release(nil)
 }
 
-func (r *GroupRecord) settled() {
-	if r.isManual {
-		r.lease.Finish()
-	}
+// ReleaseWithDelay is like Release, but with another delay, from 0 to 12 hours.
+func (r *GroupRecord) ReleaseWithDelay(delay time.Duration) {
+	r.lease.Release(&delay)
 }
 
 // produceOnce stores the output of this record once, however many workers produce it.

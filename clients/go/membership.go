@@ -1,74 +1,75 @@
 package synod
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
-	"maps"
 	"sync"
+	"time"
 
 	"synod.dev/client/internal/group"
 )
+
+const (
+	batchLimitMax = 1_000
+	batchWaitMax  = time.Minute
+)
+
+// batching is how many records a handler gets, and how long they wait for each other.
+type batching struct {
+	limit int
+	wait  time.Duration
+}
+
+var singly = batching{limit: 1}
+
+func inBatches(limit int, wait time.Duration) batching {
+	return batching{cmp.Or(limit, 100), max(cmp.Or(wait, 100*time.Millisecond), 0)}
+}
 
 // membership keeps a consumer connected to its group, across as many sessions and brokers as it takes.
 type membership struct {
 	consumer *group.Consumer
 	logger   *slog.Logger
-	isManual bool
-	hangUp   context.CancelFunc
 	running  sync.WaitGroup
 	// Only run's goroutine uses these two.
 	connector connector
 	subscribe subscribeFrame
 }
 
-func join(brokers *brokers, topic string, options ConsumeOptions) *membership {
-	ctx, hangUp := context.WithCancel(context.Background())
+func join(brokers *brokers, topic string, options ConsumeOptions, batching batching) (*membership, error) {
+	switch {
+	case options.Group == "":
+		return nil, errors.New(`the option Group must be a name, such as "mailer"`)
+	case options.StopTimeout < 0:
+		return nil, fmt.Errorf("the StopTimeout must not be negative, but is %v", options.StopTimeout)
+	case batching.limit < 1 || batching.limit > batchLimitMax:
+		return nil, fmt.Errorf("the Limit must be from 1 to %d, not %d", batchLimitMax, batching.limit)
+	case batching.wait > batchWaitMax:
+		return nil, fmt.Errorf("the Wait must be at most a minute, not %v", batching.wait)
+	}
+	logger := brokers.reachability.log().With("topic", topic, "group", options.Group)
 	m := &membership{
-		consumer:  group.NewConsumer(),
-		logger:    brokers.reachability.log().With("topic", topic, "group", options.Group),
-		isManual:  options.ManualAck,
-		hangUp:    hangUp,
+		consumer: group.NewConsumer(group.Options{
+			Topic: topic, Group: options.Group, Limit: batching.limit, Wait: batching.wait,
+			IsManual: options.ManualAck, StopTimeout: options.StopTimeout, Warn: func(text string) { logger.Warn(text) },
+		}),
+		logger:    logger,
 		connector: connector{brokers: brokers},
 		subscribe: subscribeFrame{
 			Type: "subscribe", ID: subscriptionID, SID: subscriptionID, Topic: topic, From: options.From,
-			Group: &sessionGroup{options.Group, options.Mode, options.Member},
+			Group: &sessionGroup{Name: options.Group, Mode: options.Mode, Member: options.Member},
 		},
 	}
-	m.running.Go(func() { m.run(ctx) })
-	return m
+	m.running.Go(func() { m.run(m.consumer.Life) })
+	return m, nil
 }
 
-// next waits for a record. It returns nil if the context has ended or the consumer is stopping.
-func (m *membership) next(ctx context.Context) *GroupRecord {
-	for lease := m.consumer.Next(ctx); lease != nil; lease = m.consumer.Next(ctx) {
-		received := lease.Record.(sizedRecord)
-		record := &GroupRecord{received.record, received.attempt, lease.Source, lease.Fence, lease, m.isManual}
-		if received.err == nil {
-			// A handler may change the record and then release it, so the buffer keeps the original.
-			record.Value, record.Headers = bytes.Clone(record.Value), maps.Clone(record.Headers)
-			return record
-		}
-		// Returning the error would end one worker of the group after the other.
-		err := undecodable(record.Partition, record.Offset, received.err)
-		lease.Fail(err, nil)
-		lease.Finish()
-		m.warnOfFailure(record, err)
-	}
-	return nil
-}
-
-func (m *membership) warnOfFailure(record *GroupRecord, err error) {
-	m.logger.Warn("A record failed.", "record", record.lease.ID(), "attempt", record.Attempt, "reason", err)
-}
-
-// leave returns the error that ended the subscription, if any.
-func (m *membership) leave() error {
-	if !m.consumer.Close() {
-		m.logger.Warn("No broker confirmed the last acks. Some records may be delivered again.")
-	}
-	m.hangUp()
+// wait returns when the consumer has ended, with the error that ended the subscription, if any.
+func (m *membership) wait() error {
+	m.consumer.Wait()
 	m.running.Wait()
 	return m.consumer.Err()
 }
@@ -101,22 +102,20 @@ func (m *membership) runSession(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		switch frame.Type {
-		case "subscribed":
+		if frame.Type == "subscribed" {
 			if !GroupMode(frame.Mode).Valid() {
 				return errors.New("this broker does not support consumer groups: upgrade it")
 			}
-			m.subscribe.Group = &sessionGroup{m.subscribe.Group.Name, GroupMode(frame.Mode), frame.Member}
+			asked := m.subscribe.Group
+			m.subscribe.Group = &sessionGroup{asked.Name, GroupMode(frame.Mode), cmp.Or(frame.Member, asked.Member), frame.GroupID}
 			m.connector.subscribed()
 			m.connector.failures = 0
-		case "reset":
-			m.logger.Warn("Records were trimmed before the group read them.", "lost", frame.Lost.count)
 		}
 		m.consumer.Receive(frame.forGroup())
 	}
 }
 
-// outbox sends frames in the background and in order, so that a stalled socket cannot delay the expiry of a lease.
+// outbox sends frames in the background and in order, so that a stalled socket cannot hold up the consumer.
 // It stays small, because the credit for further records waits behind the acks.
 type outbox struct {
 	session   *session

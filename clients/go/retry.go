@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"time"
 
 	"synod.dev/client/generated"
@@ -46,6 +47,10 @@ func canBeSentAgain(request *http.Request, err error) bool {
 func isHarmlessTwice(request *http.Request) bool {
 	switch request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodPut:
+		return true
+	}
+	// Brokers do not store tokens.
+	if strings.HasSuffix(request.URL.Path, "/v1/tokens") {
 		return true
 	}
 	return request.Header.Get("Idempotency-Key") != "" || request.Header.Get("Producer-Id") != ""

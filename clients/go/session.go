@@ -48,6 +48,8 @@ type sessionGroup struct {
 	Name   string    `json:"name"`
 	Mode   GroupMode `json:"mode,omitempty"`
 	Member string    `json:"member,omitempty"`
+	// With the ID, a reconnect cannot create the group again.
+	ID string `json:"id,omitempty"`
 }
 
 type creditFrame struct {

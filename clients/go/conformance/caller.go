@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"strconv"
+	"time"
 
 	"synod.dev/client"
 )
@@ -19,6 +20,7 @@ func runCaller(args []string) {
 
 func call(ctx context.Context, url, topic, action string) error {
 	options := []synod.Option{synod.WithKey(os.Getenv("KEY")), synod.WithCAFile(os.Getenv("CA_FILE"))}
+	options = append(options, synod.WithCertificate(os.Getenv("CERT_FILE"), os.Getenv("KEY_FILE")))
 	if os.Getenv("TOKENS") != "" {
 		options = append(options, synod.WithToken(tokensOf(bufio.NewScanner(os.Stdin))))
 	}
@@ -33,6 +35,12 @@ func call(ctx context.Context, url, topic, action string) error {
 			fmt.Println("record", record.Offset)
 			return nil
 		})
+	case "token":
+		token, err := client.CreateToken(ctx, synod.TokenSpec{Grants: []string{"read:" + topic}, Subject: "ada", ExpiresIn: 10 * time.Minute})
+		if err == nil {
+			fmt.Println("created", token.Token, token.ExpiresAt.Format(time.RFC3339))
+		}
+		return err
 	case "subscribe":
 		for record, err := range client.Subscribe(topic, synod.SubscribeOptions{}).Records(ctx) {
 			if err != nil {

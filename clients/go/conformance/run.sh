@@ -1,2 +1,10 @@
 #!/bin/sh
-exec "$(dirname "$0")/../.cache/conformance" "$@"
+client="$(cd "$(dirname "$0")/.." && pwd)"
+if [ "$1" = program ]; then
+  # `go run` would not pass a signal on.
+  if ! cmp -s "$2" main.go || [ ! -x main ]; then
+    cp "$2" main.go && go build -C "$client" -o "$PWD/main" "$PWD/main.go" || exit
+  fi
+  exec ./main
+fi
+exec "$client/.cache/conformance" "$@"

@@ -4,23 +4,54 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 )
 
-// An ack beyond these bounds would end the subscription.
-const (
-	delayMax       = 12 * time.Hour
-	reasonBytesMax = 200
+// delayMax is the broker's bound. An ack beyond it would end the subscription.
+const delayMax = 12 * time.Hour
+
+// The cause of an aborted context always wraps ErrLeaseLost, and may wrap one of the others.
+var (
+	ErrLeaseLost = errors.New("lease lost")
+	ErrTimeLimit = errors.New("its time limit has passed")
+	ErrStopping  = errors.New("the consumer is stopping")
 )
 
-// ErrLeaseLost is wrapped by the cause of a lease's context.
-var ErrLeaseLost = errors.New("lease lost")
+type verdict int
 
-// outcome is an ack, a nack, or a release if it is zero.
+const (
+	undecided verdict = iota
+	done
+	failed
+	released
+)
+
+// outcome is what the broker is told about a record.
 type outcome struct {
-	isDone  bool
-	failure *failure
+	verdict verdict
+	// delayMs is nil for the broker's default.
+	delayMs *int64
+	reason  string
+	park    bool
+}
+
+var (
+	acknowledged = outcome{verdict: done}
+	// givenBack is for records that the library gives back by itself.
+	givenBack = outcome{verdict: released, delayMs: new(int64)}
+)
+
+func (o outcome) failure(lease *Lease, fence int64) failure {
+	return failure{lease.ID, fence, o.delayMs, o.reason, o.park}
+}
+
+func withinBounds(delay *time.Duration) *int64 {
+	if delay == nil {
+		return nil
+	}
+	roundedUp := (min(max(*delay, 0), delayMax) + time.Millisecond - 1).Milliseconds()
+	return &roundedUp
 }
 
 // output is a produce from a record.
@@ -30,82 +61,86 @@ type output struct {
 	hasFailed   bool
 }
 
-// Lease is one attempt at one record. Only its first outcome counts.
+// Lease is one attempt at one record, from its arrival on. Only its first outcome counts. The exported fields do not change
+// once a handler has it.
 type Lease struct {
 	Item
+	// ID is, for example, 0@17.
+	ID     string
 	Source string
 	// Fence is 0 in queue mode.
 	Fence int64
-	// Context ends when the lease is lost.
+	// Context ends when the lease is aborted.
 	Context context.Context
 
-	cancel   context.CancelCauseFunc
-	consumer *Consumer
-	report   func(outcome)
+	cancel     context.CancelCauseFunc
+	receivedAt time.Time
+	// job is nil until a handler gets the record.
+	job *Job
+	// delivery is nil in ordered mode.
+	delivery *delivery
 	// outputs is keyed by topic.
 	outputs   map[string]output
-	isSettled bool
-	isLost    bool
+	outcome   outcome
+	isAborted bool
+	// isBehind means, in ordered mode, that an earlier record of the partition is not done.
+	isBehind bool
 }
 
-// ID is, for example, 0@17.
-func (l *Lease) ID() string {
-	return fmt.Sprintf("%d@%d", l.Partition, l.Offset)
+func newLease(frame *Frame, item Item) *Lease {
+	return &Lease{Item: item, ID: idOf(item.Partition, item.Offset), Source: frame.Source, Fence: frame.Fence, receivedAt: time.Now()}
 }
 
-// Done acknowledges the record, even if the lease is lost.
+func idOf(partition int, offset int64) string {
+	return fmt.Sprintf("%d@%d", partition, offset)
+}
+
+// Done acknowledges the record, even if a broker has reported it lost. It returns the cause of the context if the consumer
+// has already given the record up.
 func (l *Lease) Done() (err error) {
-	l.consumer.update(func() { err = l.done() })
-	return err
-}
-
-// Complete is the automatic ack. A handler that has lost its lease may have returned early, so its return proves nothing.
-func (l *Lease) Complete() (err error) {
-	l.consumer.update(func() {
-		if !l.isLost {
-			err = l.done()
+	c := l.job.consumer
+	c.update(func() {
+		switch {
+		case l.outcome.verdict == done:
+		case l.isSettled() || c.isOver():
+			err = context.Cause(l.Context)
+		default:
+			if err = l.checkOutputs(); err == nil {
+				l.decide(acknowledged)
+			}
 		}
 	})
 	return err
 }
 
-// Fail counts the attempt. Both arguments may be nil.
-func (l *Lease) Fail(reason error, delay *time.Duration) {
-	nack := &failure{Record: l.ID()}
-	if reason != nil {
-		text := fmt.Sprint(reason)
-		nack.Reason = strings.ToValidUTF8(text[:min(len(text), reasonBytesMax)], "")
+// Fail counts the attempt. The reason has at most 200 bytes, and a nil delay is the group's backoff.
+func (l *Lease) Fail(reason string, delay *time.Duration, park bool) {
+	if park {
+		delay = nil
 	}
-	if delay != nil {
-		roundedUp := (min(max(*delay, 0), delayMax) + time.Millisecond - 1).Milliseconds()
-		nack.DelayMs = &roundedUp
-	}
-	l.consumer.update(func() { l.settle(outcome{failure: nack}) })
+	l.job.consumer.update(func() { l.decide(outcome{failed, withinBounds(delay), reason, park}) })
 }
 
-// Release gives the record back without counting the attempt.
-func (l *Lease) Release() {
-	l.consumer.update(func() { l.settle(outcome{}) })
-}
-
-// Finish notes that the application has stopped working on the record.
-func (l *Lease) Finish() {
-	l.consumer.update(func() {
-		delete(l.consumer.running, l)
-		l.consumer.mode.finish(l)
-	})
+// Release gives the record back without counting the attempt. A nil delay is the broker's default.
+func (l *Lease) Release(delay *time.Duration) {
+	l.job.consumer.update(func() { l.decide(outcome{verdict: released, delayMs: withinBounds(delay)}) })
 }
 
 // Output calls produce, unless the broker could mistake the request for a repeat of another one and drop it.
 // Two fingerprints must be equal only if their requests store the same records.
 func (l *Lease) Output(topic, fingerprint string, produce func() error) (err error) {
-	l.consumer.update(func() {
-		earlier, exists := l.outputs[topic]
-		if l.isSettled {
-			err = fmt.Errorf("record %s is already finished: produce its output before it is done, failed or released", l.ID())
-		} else if exists && (!earlier.hasFailed || earlier.fingerprint != fingerprint) {
-			err = fmt.Errorf("record %s already has an output in '%s': pass all records for that topic to one call", l.ID(), topic)
-		} else {
+	l.job.consumer.update(func() {
+		switch earlier, exists := l.outputs[topic]; {
+		case l.isSettled():
+			err = fmt.Errorf("record %s is already finished: produce its output before it is done, failed or released", l.ID)
+		case l.isBehind:
+			// The broker would drop the output of the earlier record, if that came later.
+			err = fmt.Errorf("record %s cannot have an output yet: call Done on the earlier records of its partition first", l.ID)
+		case exists && (!earlier.hasFailed || earlier.fingerprint != fingerprint):
+			err = fmt.Errorf("record %s already has an output in '%s': pass all records for that topic to one call", l.ID, topic)
+		case l.outputs == nil:
+			l.outputs = map[string]output{topic: {isRunning: true}}
+		default:
 			l.outputs[topic] = output{isRunning: true}
 		}
 	})
@@ -113,49 +148,75 @@ func (l *Lease) Output(topic, fingerprint string, produce func() error) (err err
 		return err
 	}
 	err = produce()
-	l.consumer.update(func() { l.outputs[topic] = output{fingerprint: fingerprint, hasFailed: err != nil} })
+	l.job.consumer.update(func() { l.outputs[topic] = output{fingerprint: fingerprint, hasFailed: err != nil} })
 	return err
 }
 
-func (l *Lease) start(ctx context.Context, consumer *Consumer) {
-	// The end of ctx is a graceful stop, which lets running handlers finish.
-	l.Context, l.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
-	l.consumer, l.outputs = consumer, map[string]output{}
+func (l *Lease) isSettled() bool {
+	return l.outcome.verdict != undecided
 }
 
-func (l *Lease) done() error {
-	if l.isSettled {
-		return nil
+// isRunning reports whether the application has the record, and may still be working on it.
+func (l *Lease) isRunning() bool {
+	return l.job != nil && !l.isSettled() && !l.isAborted
+}
+
+// decide takes an explicit outcome. After an abort only an ack counts, because the record is no longer ours to fail.
+func (l *Lease) decide(result outcome) {
+	if l.isSettled() || (l.isAborted && result.verdict != done) {
+		return
 	}
-	if l.consumer.isClosing {
-		return context.Cause(l.Context)
+	c := l.job.consumer
+	c.settle([]*Lease{l}, result)
+	if c.options.IsManual {
+		c.finish(l.job)
 	}
+}
+
+// checkOutputs fails while an output runs, which could still fail, or be overtaken by that of the next record.
+func (l *Lease) checkOutputs() error {
 	for _, each := range l.outputs {
-		// The output could still fail, or be overtaken by that of the next record.
 		if each.isRunning {
-			return fmt.Errorf("the output of record %s is not stored yet: wait for Produce before the record is done", l.ID())
+			return fmt.Errorf("the output of record %s is not stored yet: wait for Produce before the record is done", l.ID)
 		}
 	}
-	l.settle(outcome{isDone: true})
 	return nil
 }
 
-func (l *Lease) settle(result outcome) {
-	if l.isSettled {
+func (l *Lease) abort(why error) {
+	l.isAborted = true
+	if l.job == nil {
 		return
 	}
-	l.isSettled = true
-	if result.isDone || !l.isLost {
-		l.report(result)
+	cause := fmt.Errorf("%w: another worker may get record %s, because %w", ErrLeaseLost, l.ID, why)
+	l.cancel(cause)
+	// The loss of one record of a batch must not cost the others an attempt.
+	if !slices.ContainsFunc(l.job.Leases, (*Lease).isRunning) {
+		l.job.cancel(cause)
 	}
 }
 
-func (l *Lease) lose(why string) {
-	if l.isSettled || l.isLost {
-		return
+func filter(leases []*Lease, isMatch func(*Lease) bool) (matches []*Lease) {
+	for _, lease := range leases {
+		if isMatch(lease) {
+			matches = append(matches, lease)
+		}
 	}
-	l.isLost = true
-	if l.cancel != nil {
-		l.cancel(fmt.Errorf("%w: another worker may get record %s, because %s", ErrLeaseLost, l.ID(), why))
+	return matches
+}
+
+func idsOf(leases []*Lease) (ids []string) {
+	for _, lease := range leases {
+		ids = append(ids, lease.ID)
 	}
+	return ids
+}
+
+// shift removes up to this many leases from the front of the list, and returns them.
+func shift(list *[]*Lease, count int) []*Lease {
+	front := (*list)[:min(count, len(*list))]
+	taken := slices.Clone(front)
+	clear(front)
+	*list = (*list)[len(front):]
+	return taken
 }

@@ -1,47 +1,50 @@
 package group
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 	"strconv"
 	"time"
 )
 
-// usableLeasePercent allows for clock drift and for the time that the records were in transit.
-const usableLeasePercent = 95
+var errGone = errors.New("another worker has got it, its time limit has passed, or an operator has moved it")
 
 // delivery holds records that share one lease.
 type delivery struct {
-	token       string
-	unsettled   map[*Lease]bool
-	isExtending bool
-	extendAt    time.Time
-	expiresAt   time.Time
+	token      string
+	unsettled  []*Lease
+	lease      time.Duration
+	extendedAt time.Time
 }
 
-func (d *delivery) renew(start time.Time, lease time.Duration) {
-	d.isExtending, d.extendAt, d.expiresAt = false, start.Add(lease/3), start.Add(lease*usableLeasePercent/100)
-}
-
-type extension struct {
+// pending is an outcome or an extension that awaits its acked frame.
+type pending struct {
+	ack      request
 	delivery *delivery
+	leases   []*Lease
 	sentAt   time.Time
+	// isAwaited means that nothing starts before the reply.
+	isAwaited bool
 }
 
-// queue is queue mode. Leases outlive a connection, because each ack names its delivery.
+// queue is queue mode. Leases outlive a connection, because each ack names its delivery. Only a broker can tell that one is lost.
 type queue struct {
-	send       func(request)
-	ready      []*Lease
+	link     *link
+	warnings *warnings
+	limit    int
+	ready    []*Lease
+	// deliveries has those with unsettled records, by token.
 	deliveries map[string]*delivery
-	// unconfirmed and extensions await their acked frame, by request id.
-	unconfirmed map[string]request
-	extensions  map[string]extension
+	// held has the latest lease of each record, from its arrival until its handler ends.
+	held map[string]*Lease
+	// unconfirmed has the oldest request first.
+	unconfirmed []*pending
 	lastID      int
 }
 
-func newQueue(send func(request)) *queue {
-	return &queue{
-		send: send, deliveries: map[string]*delivery{}, unconfirmed: map[string]request{}, extensions: map[string]extension{},
-	}
+func newQueue(link *link, warnings *warnings, options Options) *queue {
+	return &queue{link: link, warnings: warnings, limit: options.Limit, deliveries: map[string]*delivery{}, held: map[string]*Lease{}}
 }
 
 func (q *queue) receive(frame *Frame) {
@@ -51,123 +54,199 @@ func (q *queue) receive(frame *Frame) {
 	case "acked":
 		q.confirm(frame)
 	case "subscribed":
-		for _, ack := range q.unconfirmed {
-			q.send(ack)
-		}
-		clear(q.extensions)
-		for _, d := range q.deliveries {
-			q.extend(d)
+		q.unconfirmed = slices.DeleteFunc(q.unconfirmed, func(sent *pending) bool { return sent.ack.Extend })
+		for _, sent := range q.unconfirmed {
+			q.link.send(sent.ack)
 		}
 	}
 }
 
-func (q *queue) disconnected(time.Time) {}
+func (q *queue) disconnected() {}
 
+func (q *queue) resume() {
+	for _, d := range q.deliveries {
+		q.extend(d)
+	}
+	// Records that have waited may have used up much of their time limit.
+	q.releaseIdle()
+	for _, sent := range q.unconfirmed {
+		sent.isAwaited = true
+	}
+}
+
+// tick does not wait for earlier replies, which a busy process may not have read yet.
 func (q *queue) tick() {
 	for _, d := range q.deliveries {
-		if isDue(d.expiresAt) {
-			for lease := range d.unsettled {
-				q.lose(d, lease, "no broker extended its lease in time")
-			}
-		} else if !d.isExtending && isDue(d.extendAt) {
+		if q.link.isSubscribed && time.Since(d.extendedAt) >= d.lease/3 {
 			q.extend(d)
 		}
 	}
 }
 
 // creditFor allows no prefetch: a waiting record would be kept from other workers, and a crash would cost it an attempt.
-func (q *queue) creditFor(idleCount int) int { return idleCount }
-
-func (q *queue) take() *Lease {
-	for len(q.ready) > 0 {
-		lease := q.ready[0]
-		q.ready[0], q.ready = nil, q.ready[1:]
-		if !lease.isLost {
-			return lease
-		}
+func (q *queue) creditFor(idleCount int) int {
+	if q.isInDoubt() {
+		return 0
 	}
-	return nil
+	return max(0, idleCount*q.limit-len(q.ready))
 }
 
-func (q *queue) finish(*Lease) {}
+func (q *queue) take(due time.Time) []*Lease {
+	if len(q.ready) == 0 || q.isInDoubt() || (len(q.ready) < q.limit && q.ready[0].receivedAt.After(due)) {
+		return nil
+	}
+	return shift(&q.ready, q.limit)
+}
+
+// report sends one ack for each run of records from the same delivery.
+func (q *queue) report(leases []*Lease) {
+	for len(leases) > 0 {
+		d, result, count := leases[0].delivery, leases[0].outcome, 1
+		for count < len(leases) && leases[count].delivery == d {
+			count++
+		}
+		run := slices.Clone(leases[:count])
+		leases = leases[count:]
+		var ack request
+		for _, lease := range run {
+			q.detach(lease)
+			switch result.verdict {
+			case done:
+				ack.Done = append(ack.Done, lease.ID)
+			case released:
+				ack.Released, ack.DelayMs = append(ack.Released, lease.ID), result.delayMs
+			default:
+				ack.Failed = append(ack.Failed, result.failure(lease, 0))
+			}
+		}
+		q.request(d, run, ack)
+	}
+}
+
+func (q *queue) finish(leases []*Lease) {
+	for _, lease := range leases {
+		if q.held[lease.ID] == lease {
+			delete(q.held, lease.ID)
+		}
+	}
+}
 
 func (q *queue) releaseIdle() {
-	for _, lease := range q.ready {
-		lease.settle(outcome{})
-	}
-	q.ready = nil
+	idle := shift(&q.ready, len(q.ready))
+	q.settle(givenBack, idle...)
+	q.finish(idle)
 }
 
 // isFlushed always holds, because all outcomes are sent again as soon as there is a subscription.
 func (q *queue) isFlushed() bool { return true }
 
+func (q *queue) waitingSince() time.Time {
+	if len(q.unconfirmed) == 0 {
+		return time.Time{}
+	}
+	return q.unconfirmed[0].sentAt
+}
+
 func (q *queue) add(frame *Frame) {
 	d := q.deliveries[frame.Delivery]
 	if d == nil {
-		d = &delivery{token: frame.Delivery, unsettled: map[*Lease]bool{}}
-		d.renew(time.Now(), frame.Lease.duration())
-		q.deliveries[d.token] = d
+		d = &delivery{token: frame.Delivery, lease: frame.Lease.duration(), extendedAt: time.Now()}
 	}
 	for _, item := range frame.Items {
-		lease := &Lease{Item: item, Source: frame.Source}
-		lease.report = func(result outcome) { q.settle(d, lease, result) }
-		d.unsettled[lease] = true
-		q.ready = append(q.ready, lease)
-	}
-}
-
-func (q *queue) settle(d *delivery, lease *Lease, result outcome) {
-	q.remove(d, lease)
-	ack := q.newAck(d)
-	switch {
-	case result.isDone:
-		ack.Done = []string{lease.ID()}
-	case result.failure != nil:
-		ack.Failed = []failure{*result.failure}
-	default:
-		ack.Released = []string{lease.ID()}
-	}
-	q.unconfirmed[ack.ID] = ack
-	q.send(ack)
-}
-
-func (q *queue) extend(d *delivery) {
-	ack := q.newAck(d)
-	ack.Extend, d.isExtending = true, true
-	q.extensions[ack.ID] = extension{d, time.Now()}
-	q.send(ack)
-}
-
-func (q *queue) newAck(d *delivery) request {
-	q.lastID++
-	return request{Type: "ack", ID: strconv.Itoa(q.lastID), Delivery: d.token}
-}
-
-func (q *queue) confirm(frame *Frame) {
-	delete(q.unconfirmed, frame.ID)
-	sent, isExtension := q.extensions[frame.ID]
-	if !isExtension {
-		return
-	}
-	delete(q.extensions, frame.ID)
-	if frame.Lease > 0 {
-		sent.delivery.renew(sent.sentAt, frame.Lease.duration())
-	}
-	for lease := range sent.delivery.unsettled {
-		if slices.Contains(frame.LostIDs, lease.ID()) {
-			q.lose(sent.delivery, lease, "the broker refused to extend its lease")
+		lease := newLease(frame, item)
+		earlier := q.held[lease.ID]
+		isOpen := earlier != nil && !earlier.isSettled()
+		// A lease that expired while this process stood still can come back to it. The work must not run twice.
+		if isOpen && earlier.Source == lease.Source && !earlier.isAborted {
+			q.detach(earlier)
+			q.attach(earlier, d)
+			continue
+		}
+		q.attach(lease, d)
+		switch {
+		case lease.Attempt > 1 && q.withdrawDone(lease):
+			q.settle(acknowledged, lease)
+		case isOpen:
+			q.settle(outcome{verdict: released}, lease)
+		default:
+			q.held[lease.ID] = lease
+			q.ready = append(q.ready, lease)
 		}
 	}
 }
 
-func (q *queue) lose(d *delivery, lease *Lease, why string) {
-	q.remove(d, lease)
-	lease.lose(why)
+// withdrawDone reports whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused.
+func (q *queue) withdrawDone(lease *Lease) bool {
+	for _, sent := range q.unconfirmed {
+		for index, each := range sent.leases {
+			if each.ID == lease.ID && each.Source == lease.Source && each.outcome.verdict == done {
+				sent.leases = slices.Delete(sent.leases, index, index+1)
+				return true
+			}
+		}
+	}
+	return false
 }
 
-func (q *queue) remove(d *delivery, lease *Lease) {
-	if d.unsettled[lease] && len(d.unsettled) == 1 {
-		delete(q.deliveries, d.token)
+func (q *queue) settle(result outcome, leases ...*Lease) {
+	for _, lease := range leases {
+		lease.outcome = result
 	}
-	delete(d.unsettled, lease)
+	q.report(leases)
+}
+
+func (q *queue) extend(d *delivery) {
+	d.extendedAt = time.Now()
+	q.request(d, nil, request{Extend: true})
+}
+
+func (q *queue) request(d *delivery, leases []*Lease, ack request) {
+	q.lastID++
+	ack.Type, ack.ID, ack.Delivery = "ack", strconv.Itoa(q.lastID), d.token
+	q.unconfirmed = append(q.unconfirmed, &pending{ack: ack, delivery: d, leases: leases, sentAt: time.Now()})
+	q.link.send(ack)
+}
+
+func (q *queue) confirm(frame *Frame) {
+	index := slices.IndexFunc(q.unconfirmed, func(sent *pending) bool { return sent.ack.ID == frame.ID })
+	if index < 0 {
+		return
+	}
+	sent := q.unconfirmed[index]
+	q.unconfirmed = slices.Delete(q.unconfirmed, index, index+1)
+	sent.delivery.lease = cmp.Or(frame.Lease.duration(), sent.delivery.lease)
+	isLost := func(lease *Lease) bool { return slices.Contains(frame.LostIDs, lease.ID) }
+	if !sent.ack.Extend {
+		if late := filter(sent.leases, isLost); len(late) > 0 && late[0].outcome.verdict == done {
+			q.warnings.late(idsOf(late), errGone)
+		}
+		return
+	}
+	lost := filter(sent.delivery.unsettled, isLost)
+	for _, lease := range lost {
+		q.detach(lease)
+	}
+	q.warnings.lose(lost, errGone)
+	isAborted := func(lease *Lease) bool { return lease.isAborted }
+	q.finish(filter(q.ready, isAborted))
+	q.ready = slices.DeleteFunc(q.ready, isAborted)
+}
+
+func (q *queue) attach(lease *Lease, d *delivery) {
+	lease.delivery, q.deliveries[d.token] = d, d
+	d.unsettled = append(d.unsettled, lease)
+}
+
+// detach stops the extensions of the lease.
+func (q *queue) detach(lease *Lease) {
+	d := lease.delivery
+	if index := slices.Index(d.unsettled, lease); index >= 0 {
+		if d.unsettled = slices.Delete(d.unsettled, index, index+1); len(d.unsettled) == 0 {
+			delete(q.deliveries, d.token)
+		}
+	}
+}
+
+func (q *queue) isInDoubt() bool {
+	return len(q.unconfirmed) > 0 && q.unconfirmed[0].isAwaited
 }
