@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"reflect"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -20,6 +21,9 @@ const (
 	// chainMax ends the walk through errors that wrap each other.
 	chainMax = 100
 )
+
+// plainKinds matches the types that say nothing about what went wrong.
+var plainKinds = regexp.MustCompile(`^\*(errors\..*|fmt\..*|synod\.(PermanentFailure|Panic))$`)
 
 // PermanentFailure parks its record at once, because another attempt cannot succeed. It may be wrapped.
 type PermanentFailure struct {
@@ -128,8 +132,7 @@ func describe(err error) (text string, causes []error) {
 			text = strings.TrimRight(rest, ": \n")
 		}
 	}
-	// These types say nothing about what went wrong.
-	if strings.HasPrefix(kind, "*errors.") || strings.HasPrefix(kind, "*fmt.") || kind == "*synod.PermanentFailure" || kind == "*synod.Panic" {
+	if plainKinds.MatchString(kind) {
 		return text, causes
 	}
 	return strings.TrimSuffix(kind+": "+text, ": "), causes

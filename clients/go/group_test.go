@@ -3,9 +3,14 @@ package synod
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -52,10 +57,66 @@ func firstAck(t *testing.T, timestamp string, handler Handler) string {
 	return <-acks
 }
 
-func TestAPanicFailsItsRecord(t *testing.T) {
-	ack := firstAck(t, today, func(context.Context, *GroupRecord) error { panic("boom") })
-	if !strings.Contains(ack, `"failed":[{"record":"0@7","reason":"panic: boom`) {
-		t.Fatal(ack)
+func TestEveryOddEndOfAHandlerFailsItsRecord(t *testing.T) {
+	for expected, end := range map[string]func() error{
+		`panic at group_test.go:\d+: boom"`:      func() error { panic("boom") },
+		`panic at group_test.go:\d+ .* nil map"`: func() error { map[int]int(nil)[0]++; return nil },
+		`runtime.Goexit at group_test.go:\d+"`:   func() error { runtime.Goexit(); return nil },
+		`A nil \*synod.Panic was returned`:       func() error { return (*Panic)(nil) },
+		`mail .* boom","park":true`:              func() error { return fmt.Errorf("mail: %w", Permanent(errors.New("boom"))) },
+	} {
+		ack := firstAck(t, today, func(context.Context, *GroupRecord) error { return end() })
+		if !regexp.MustCompile(`"failed":\[{"record":"0@7","reason":"` + expected).MatchString(ack) {
+			t.Error(expected, ack)
+		}
+	}
+}
+
+type cyclicError struct{}
+
+func (cyclicError) Error() string   { return "again" }
+func (e cyclicError) Unwrap() error { return e }
+
+type brokenError struct{ error }
+
+func TestAReasonDescribesAnyError(t *testing.T) {
+	boom := errors.New("boom")
+	deep := boom
+	for depth := range 9 {
+		deep = fmt.Errorf("step %d: %w", depth, deep)
+	}
+	for expected, err := range map[string]error{
+		"load <- *fs.PathError: open a <- boom": fmt.Errorf("load: %w", &fs.PathError{Op: "open", Path: "a", Err: boom}),
+		strings.Repeat("€", 64) + " <- boom":    fmt.Errorf("%s: %w", strings.Repeat("€", 100), boom),
+		"step 8 <- step 7 <- step 6 <- boom":    deep,
+		"boom <- two lines?":                    errors.Join(boom, errors.New("two\n\tlines\xff")),
+		"The error has no message.":             errors.New(""),
+		"synod.cyclicError":                     cyclicError{},
+		"synod.brokenError (its methods panic)": brokenError{},
+		"permanent failure":                     Permanent(nil),
+	} {
+		if reason, _ := explain(err); !strings.HasPrefix(reason, expected) || len(reason) > reasonBytesMax {
+			t.Errorf("got %q, want %q", reason, expected)
+		}
+	}
+}
+
+func TestWrongOptionsFailBeforeTheClientConnects(t *testing.T) {
+	client := clientOf(t, "http://127.0.0.1:1")
+	handler := func(context.Context, []*GroupRecord) error { return nil }
+	for name, options := range map[string]WorkBatchOptions{
+		"Group":       {},
+		"Concurrency": {Group: "g", Concurrency: 1_001},
+		"Limit":       {Group: "g", Limit: -1},
+		"Wait":        {Group: "g", Wait: time.Hour},
+		"StopTimeout": {Group: "g", StopTimeout: -1},
+	} {
+		if err := client.WorkBatch(t.Context(), "t", options, handler); !strings.Contains(fmt.Sprint(err), name) {
+			t.Error(name, err)
+		}
+	}
+	if client.Work(t.Context(), "t", WorkOptions{Group: "g"}, nil) == nil {
+		t.Error("a nil handler was accepted")
 	}
 }
 

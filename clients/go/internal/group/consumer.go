@@ -91,6 +91,8 @@ type Consumer struct {
 	running    []*Job
 	stopSignal context.Context
 	tickedAt   time.Time
+	// wokeAt is when this process last went on after it stood still.
+	wokeAt time.Time
 	// stoppedAt and closeBy are zero before the stop, and before the last handler has ended.
 	stoppedAt, closeBy time.Time
 	err                error

@@ -26,6 +26,10 @@ func (c *Consumer) tick() {
 		c.warnings.stalled(filter(c.leases(), func(lease *Lease) bool { return !lease.isAborted }), gap, c.link.lease)
 		c.link.doubt()
 	}
+	// The broker's replies may be waiting unread.
+	if gap >= 5*tickInterval {
+		c.wokeAt = time.Now()
+	}
 	if len(c.running) > 0 {
 		c.link.showLife()
 	}
@@ -68,7 +72,7 @@ func (c *Consumer) warnOfWaits() {
 	if silentSince.IsZero() {
 		silentSince = c.mode.waitingSince()
 	}
-	if silentSince.IsZero() || min(time.Since(silentSince), time.Since(c.warnings.stalledAt)) < outageAfter {
+	if silentSince.IsZero() || min(time.Since(silentSince), time.Since(c.wokeAt)) < outageAfter {
 		c.hasWarnedOfOutage = false
 	} else if !c.hasWarnedOfOutage && len(c.running) > 0 {
 		c.hasWarnedOfOutage = true
