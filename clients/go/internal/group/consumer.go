@@ -44,7 +44,7 @@ type Options struct {
 type mode interface {
 	receive(frame *Frame)
 	disconnected()
-	// resume notes that the link is current again, after a reconnect or after this process stood still.
+	// resume notes that the link is current again, after a reconnect or after this process was blocked.
 	resume()
 	// tick sends the extensions that are due.
 	tick()
@@ -91,7 +91,7 @@ type Consumer struct {
 	running    []*Job
 	stopSignal context.Context
 	tickedAt   time.Time
-	// wokeAt is when this process last went on after it stood still.
+	// wokeAt is when this process last went on after it was blocked.
 	wokeAt time.Time
 	// stoppedAt and closeBy are zero before the stop, and before the last handler has ended.
 	stoppedAt, closeBy time.Time

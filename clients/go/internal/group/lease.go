@@ -27,7 +27,7 @@ const (
 	released
 )
 
-// outcome is what the broker is told about a record.
+// outcome is what an ack says about a record.
 type outcome struct {
 	verdict verdict
 	// delayMs is nil for the broker's default.

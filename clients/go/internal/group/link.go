@@ -36,7 +36,7 @@ type socket struct {
 	connection   Connection
 	isSubscribed bool
 	hasLeft      bool
-	// heardAt moves forward by the time that this process stood still, which is not the broker's silence.
+	// heardAt moves forward by the time that this process was blocked, which is not the broker's silence.
 	heardAt  time.Time
 	pingedAt time.Time
 	// The frames before pong number doubtedUntil may be out of date.
@@ -101,7 +101,7 @@ func (l *link) showLife() {
 	}
 }
 
-// doubt notes that this process stood still. The link is current again once the broker has answered a ping.
+// doubt notes that this process was blocked. The link is current again once the broker has answered a ping.
 func (l *link) doubt() {
 	l.ping()
 	l.doubtedUntil = l.pings

@@ -156,7 +156,7 @@ func (q *queue) add(frame *Frame) {
 		lease := newLease(frame, item)
 		earlier := q.held[lease.ID]
 		isOpen := earlier != nil && !earlier.isSettled()
-		// A lease that expired while this process stood still can come back to it. The work must not run twice.
+		// A lease that expired while this process was blocked can come back to it. The work must not run twice.
 		if isOpen && earlier.Source == lease.Source && !earlier.isAborted {
 			q.detach(earlier)
 			q.attach(earlier, d)

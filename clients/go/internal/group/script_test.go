@@ -122,7 +122,7 @@ func (s *script) pass(duration time.Duration) {
 	}
 }
 
-// freeze makes it look as if the process had just stood still for a lease.
+// freeze makes it look as if the process had just been blocked for a lease.
 func (s *script) freeze() {
 	s.consumer.mutex.Lock()
 	defer s.consumer.mutex.Unlock()
