@@ -20,7 +20,7 @@ const PROGRAMS = {
     file: 'main.py',
     run: 'PYTHONPATH="$CLIENT/src" "$CLIENT/.cache/conformance/bin/python" -Bu main.py',
   },
-  go: { fence: 'go', file: 'main.go', run: 'go run -C "$CLIENT" "$PWD/main.go"' },
+  go: { fence: 'go', file: 'main.go', run: 'go build -C "$CLIENT" -o "$PWD/main" "$PWD/main.go" && ./main' },
   java: {
     fence: 'java',
     file: 'Main.java',
