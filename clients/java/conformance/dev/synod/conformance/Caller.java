@@ -1,6 +1,7 @@
 package dev.synod.conformance;
 
 import dev.synod.client.Access;
+import dev.synod.client.AccessToken;
 import dev.synod.client.CallOptions;
 import dev.synod.client.Group;
 import dev.synod.client.NewRecord;
@@ -32,7 +33,13 @@ final class Caller {
 
   private static Access access(Map<String, String> variables) {
     Access access = variables.containsKey("TOKENS") ? Access.token(Caller::token) : Access.key(variables.get("KEY"));
-    return variables.containsKey("CA_FILE") ? access.withCaFile(Path.of(variables.get("CA_FILE"))) : access;
+    access = access.withCaFile(pathOf(variables.get("CA_FILE")));
+    Path certFile = pathOf(variables.get("CERT_FILE"));
+    return certFile == null ? access : access.withCertificate(certFile, pathOf(variables.get("KEY_FILE")));
+  }
+
+  private static Path pathOf(String name) {
+    return name == null ? null : Path.of(name);
   }
 
   private static String token() {
@@ -53,6 +60,10 @@ final class Caller {
       try (var records = client.subscribe(topic)) {
         records.forEach(record -> System.out.println("record " + record.offset()));
       }
+    } else if (action.equals("token")) {
+      AccessToken created = client.createToken(List.of("read:" + topic), "ada", Duration.ofMinutes(10));
+      System.err.println(created);
+      System.out.println("created " + created.token() + " " + created.expiresAt().toInstant());
     } else {
       SynodClient impatient = client.with(new CallOptions(Duration.ofSeconds(30), 3));
       for (int left = Integer.parseInt(System.getenv().getOrDefault("COUNT", "1")); left > 0; left--) {

@@ -2,10 +2,13 @@ package dev.synod.conformance;
 
 import dev.synod.client.Group;
 import dev.synod.client.GroupRecord;
+import dev.synod.client.GroupSubscription;
 import dev.synod.client.NewRecord;
+import dev.synod.client.PermanentFailure;
 import dev.synod.client.ProduceOptions;
 import dev.synod.client.SynodClient;
 import dev.synod.client.SynodProblem;
+import dev.synod.client.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -13,15 +16,26 @@ import java.util.Map;
 import java.util.Scanner;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.logging.Logger;
+import java.util.stream.Collectors;
 
 /** The worker that the runner controls in the group cases. See "The worker" in clients/CONFORMANCE.md. */
 final class GroupWorker {
+  private static final Logger LOG = Logger.getLogger("dev.synod.client");
+  private static final Map<String, String> VARIABLES = System.getenv();
+
   private final SynodClient client;
   private final String topic;
-  private final Map<String, BlockingQueue<String>> commands = new ConcurrentHashMap<>();
+
+  /** The commands for the latest handler of each record. */
+  private final Map<String, BlockingQueue<String[]>> inboxes = new ConcurrentHashMap<>();
+
+  private static final class BoomError extends RuntimeException {}
 
   private GroupWorker(SynodClient client, String topic) {
     this.client = client;
@@ -30,15 +44,20 @@ final class GroupWorker {
 
   /** Arguments: {@code worker URLS TOPIC MODE STYLE [MEMBER]}. The JVM must exit by itself afterwards. */
   static void run(String[] arguments) {
-    Group.Mode mode = Group.Mode.valueOf(arguments[3].toUpperCase(Locale.ROOT));
-    Group group = Group.of("g").withMode(mode).withMember(arguments.length > 5 ? arguments[5] : null);
+    LOG.setFilter(
+        entry -> {
+          System.out.println("warning " + entry.getMessage());
+          return false;
+        });
+    Group group =
+        Group.of("g")
+            .withMode(Group.Mode.valueOf(arguments[3].toUpperCase(Locale.ROOT)))
+            .withMember(arguments.length > 5 ? arguments[5] : null)
+            .withFrom(VARIABLES.getOrDefault("FROM", "earliest"))
+            .withStopTimeout(durationOf(VARIABLES.get("STOP_MS")))
+            .withBatches(5, Duration.ofSeconds(1));
     try (SynodClient client = new SynodClient(List.of(arguments[1].split(",")))) {
-      GroupWorker worker = new GroupWorker(client, arguments[2]);
-      switch (arguments[4]) {
-        case "work" -> worker.work(group.withConcurrency(4));
-        case "loop" -> worker.loop(group, worker::handle);
-        default -> worker.loop(group.withManualAcks(), record -> inBackground(() -> worker.handle(record)));
-      }
+      new GroupWorker(client, arguments[2]).consume(arguments[4], group);
       System.out.println("end");
     } catch (RuntimeException | InterruptedException failure) {
       System.err.println(failure);
@@ -46,52 +65,106 @@ final class GroupWorker {
     }
   }
 
-  private void work(Group group) throws InterruptedException {
-    try (var worker = client.work(topic, group, this::handle)) {
+  private void consume(String style, Group group) throws InterruptedException {
+    Group pool = group.withConcurrency(Integer.parseInt(VARIABLES.getOrDefault("CONCURRENCY", "4")));
+    switch (style) {
+      case "work" -> work(client.work(topic, pool, this::handleOne));
+      case "work-batch" -> work(client.workBatch(topic, pool, this::handleBatch));
+      case "loop" -> loop(client.consume(topic, group), this::handleOne);
+      case "loop-batch" -> loop(client.consumeBatches(topic, group), this::handleBatch);
+      default -> loop(client.consume(topic, group.withManualAcks()), record -> inBackground(() -> handleOne(record)));
+    }
+  }
+
+  private void work(Worker worker) throws InterruptedException {
+    try (worker) {
       inBackground(() -> readCommands(worker::stop));
       worker.join();
     }
   }
 
-  private void loop(Group group, Consumer<GroupRecord> body) {
-    try (var records = client.consume(topic, group)) {
-      inBackground(() -> readCommands(records::stop));
-      records.forEach(body);
+  private <T> void loop(GroupSubscription<T> inputs, Consumer<T> body) {
+    try (inputs) {
+      inBackground(() -> readCommands(inputs::stop));
+      inputs.forEach(body);
     }
   }
 
   private void readCommands(Runnable stop) {
-    for (Scanner words = new Scanner(System.in); words.hasNext(); ) {
-      String command = words.next();
-      if (command.equals("stop")) {
+    for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+      String[] words = lines.nextLine().split(" ");
+      if (words[0].equals("stop")) {
         stop.run();
       } else {
-        commands.get(words.next()).add(command);
+        inboxes.get(words[1]).add(words);
       }
     }
   }
 
-  private void handle(GroupRecord record) {
-    String id = record.partition() + "@" + record.offset();
-    BlockingQueue<String> inbox = new LinkedBlockingQueue<>();
-    commands.put(id, inbox);
-    record.whenLost().thenRun(() -> System.out.println("lost " + id));
-    System.out.println("start " + id + " " + record.attempt());
-    String command;
-    while ((command = take(inbox)).equals("produce")) {
-      System.out.println("output " + id + " " + produce(record, id));
+  private void handleOne(GroupRecord record) {
+    handle(List.of(record), "start " + idOf(record) + " " + record.attempt(), false);
+  }
+
+  private void handleBatch(List<GroupRecord> records) {
+    handle(records, records.stream().map(each -> idOf(each) + ":" + each.attempt()).collect(Collectors.joining(" ", "batch ", "")), true);
+  }
+
+  private void handle(List<GroupRecord> records, String greeting, boolean isBatch) {
+    BlockingQueue<String[]> inbox = new LinkedBlockingQueue<>();
+    for (GroupRecord record : records) {
+      inboxes.put(idOf(record), inbox);
+      record.whenLost().thenRun(() -> System.out.println("lost " + idOf(record)));
     }
-    switch (command) {
-      case "throw" -> throw new IllegalStateException("boom");
-      case "done" -> record.done();
-      case "fail" -> record.fail("boom", Duration.ZERO);
-      case "release" -> record.release();
-      default -> Talk.same(command, "return");
+    block(durationOf(VARIABLES.get("BLOCK_MS")));
+    System.out.println(greeting);
+    while (true) {
+      String[] words = take(inbox);
+      GroupRecord record = records.stream().filter(each -> idOf(each).equals(words[1])).findFirst().orElseThrow();
+      String argument = words.length > 2 ? words[2] : null;
+      switch (words[0]) {
+        case "return" -> {
+          return;
+        }
+        case "throw" -> raise(argument == null ? "plain" : argument);
+        case "block" -> block(durationOf(argument));
+        case "produce" -> System.out.println("output " + idOf(record) + " " + produce(record));
+        default -> {
+          settle(record, words[0], durationOf(argument));
+          if (!isBatch) {
+            return;
+          }
+        }
+      }
     }
   }
 
-  private String produce(GroupRecord input, String key) {
-    List<NewRecord> output = List.of(NewRecord.text(UUID.randomUUID().toString()).withKey(key));
+  private static void settle(GroupRecord record, String command, Duration delay) {
+    switch (command) {
+      case "done" -> record.done();
+      case "release" -> record.release(delay);
+      case "park" -> record.park("boom");
+      default -> record.fail("boom", delay == null ? Duration.ZERO : delay);
+    }
+  }
+
+  private static void raise(String kind) {
+    RuntimeException boom = new IllegalStateException("boom");
+    throw switch (kind) {
+      case "permanent" -> new PermanentFailure("boom");
+      case "cause" -> new RuntimeException("outer " + "x".repeat(300), boom);
+      case "several" -> {
+        boom.addSuppressed(new IllegalStateException("bang"));
+        yield boom;
+      }
+      case "empty" -> new BoomError();
+      case "odd" -> throw new AssertionError("boom");
+      case "null" -> null;
+      default -> boom;
+    };
+  }
+
+  private String produce(GroupRecord input) {
+    List<NewRecord> output = List.of(NewRecord.text(UUID.randomUUID().toString()).withKey(idOf(input)));
     try {
       return client.produce(topic + "-out", output, ProduceOptions.from(input)).get(0).duplicate() ? "duplicate" : "stored";
     } catch (RuntimeException refusal) {
@@ -100,10 +173,25 @@ final class GroupWorker {
     }
   }
 
-  private static String take(BlockingQueue<String> inbox) {
+  private static String idOf(GroupRecord record) {
+    return record.partition() + "@" + record.offset();
+  }
+
+  private static Duration durationOf(String ms) {
+    return ms == null ? null : Duration.ofMillis(Long.parseLong(ms));
+  }
+
+  /** Ignores interrupts, like a computation. */
+  private static void block(Duration time) {
+    if (time != null) {
+      new CompletableFuture<Void>().completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
+  }
+
+  private static String[] take(BlockingQueue<String[]> inbox) {
     try {
       return inbox.take();
-    } catch (InterruptedException leaseLost) {
+    } catch (InterruptedException aborted) {
       // The cases need a handler that continues without its lease.
       return take(inbox);
     }

@@ -1,8 +1,10 @@
 package dev.synod.client;
 
+import dev.synod.client.ConsumerMode.Intake;
 import dev.synod.client.Frames.Frame;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -10,8 +12,9 @@ import okhttp3.OkHttpClient;
 
 /**
  * Hands the records of a group to any number of threads, which call {@code next} and {@code finish} in turn. Its own thread reads
- * frames, extends leases and reconnects. See "How consumers work" in clients/CONFORMANCE.md.
- * <p>This object's lock also guards the link, the mode and all leases. No thread holds it while it waits or runs a handler.
+ * frames, reconnects and keeps the time: extensions, time limits and the end. See "How consumers work" in clients/CONFORMANCE.md.
+ * <p>This object's lock also guards the link, the mode, and all jobs and leases. No thread holds it while it waits, or while it runs
+ * the application's code.
  */
 final class GroupConsumer {
   private static final long TICK_MS = 100;
@@ -19,55 +22,83 @@ final class GroupConsumer {
   /** How long the last acks may take. This covers a failover. */
   private static final long CLOSE_MS = 10_000;
 
+  /** A failover takes less, and stays quiet. */
+  private static final long OUTAGE_MS = 5_000;
+
+  /** After a gap of this length, the broker's replies may be waiting unread, so their absence is no outage. */
+  private static final long PAUSE_MS = 1_000;
+
+  /** Bounds the memory of a loop with manual acks. A broker has the same bound for a queue. */
+  private static final int JOBS_MAX = 5_000;
+
   final Group group;
-  private final String topic;
+  final Warnings warnings;
+  final Notices notices = new Notices();
+
+  /** Completes when the consumer has stopped and left the group. */
+  final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  private final Intake intake;
   private final LongSupplier clockMs;
   private final GroupLink link;
-  private final Set<Lease> running = new HashSet<>();
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final Set<Job> running = new LinkedHashSet<>();
 
   /** Null until a broker has answered. */
   private ConsumerMode mode;
 
   private int idleCount;
-  private long tickAtMs = Long.MIN_VALUE;
-  private boolean isStopping;
+  private long tickedAtMs;
+  private long stalledAtMs;
+
+  /** When the consumer's own thread last looked for a frame. */
+  private long listenedAtMs;
+
+  private Long stoppedAtMs;
   private Long closeByMs;
-  private boolean hasAbandoned;
-  private boolean hasLeft;
+  private boolean hasEnded;
+  private boolean hasWarnedOfOutage;
+  private boolean hasWarnedOfAcks;
   private SynodException failure;
   private boolean isFailureReported;
 
-  private GroupConsumer(Brokers brokers, OkHttpClient connections, String topic, Group group, LongSupplier clockMs) {
-    this.topic = topic;
+  private GroupConsumer(Brokers brokers, OkHttpClient connections, String topic, Group group, Intake intake, LongSupplier clockMs) {
     this.group = group;
+    this.intake = intake;
     this.clockMs = clockMs;
-    link = new GroupLink(brokers, connections, topic, group, safeUntilMs -> mode.onDisconnected(safeUntilMs));
+    warnings = new Warnings(notices, topic, group.name(), clockMs);
+    link = new GroupLink(brokers, connections, topic, group, notices, nowMs -> mode.onDisconnected(nowMs));
+    tickedAtMs = clockMs.getAsLong();
+    stalledAtMs = tickedAtMs;
+    listenedAtMs = tickedAtMs;
   }
 
-  static GroupConsumer start(Brokers brokers, OkHttpClient connections, String topic, Group group, LongSupplier clockMs) {
-    GroupConsumer consumer = new GroupConsumer(brokers, connections, topic, group, clockMs);
+  static GroupConsumer start(Brokers brokers, OkHttpClient connections, String topic, Group group, Intake intake, LongSupplier clockMs) {
+    GroupConsumer consumer = new GroupConsumer(brokers, connections, topic, group, intake, clockMs);
     Thread thread = new Thread(consumer::run, "synod-group-" + group.name());
     thread.setDaemon(true);
     thread.start();
     return consumer;
   }
 
-  /** Waits for a record. Returns null once the consumer is stopping. */
-  synchronized Lease next() throws InterruptedException {
+  /** Waits for a job. Returns null once the consumer is stopping. Unless acks are manual, {@code finish} must follow. */
+  synchronized Job next(Job.Runner runner) throws InterruptedException {
     idleCount++;
     try {
-      while (!isStopping) {
-        // After a pause of the process, the leases may be over.
-        tickIfDue();
-        Lease lease = mode == null ? null : mode.take();
-        if (lease != null) {
-          running.add(lease);
-          // Each thread wakes one more, so that a frame does not wake a thousand.
-          notify();
-          return lease;
+      while (!isStopping()) {
+        long nowMs = pulse();
+        if (link.isCurrent() && running.size() < JOBS_MAX) {
+          List<Lease> leases = mode.take(nowMs);
+          if (!leases.isEmpty()) {
+            // The broker counts the time limit of a queue from its delivery.
+            long sinceMs = link.mode() == Group.Mode.QUEUE ? leases.get(0).receivedAtMs : nowMs;
+            Job job = new Job(this, leases, link.topicId(), sinceMs, runner);
+            running.add(job);
+            // Each thread wakes one more, so that a frame does not wake a thousand.
+            notify();
+            return job;
+          }
+          link.request(mode.creditFor(idleCount));
         }
-        link.request(mode == null ? 0 : mode.creditFor(idleCount));
         wait();
       }
       return null;
@@ -76,31 +107,53 @@ final class GroupConsumer {
     }
   }
 
+  /** An outcome that the application gives to one record. */
   synchronized void settle(Lease lease, Outcome outcome) {
-    lease.settle(outcome);
-    if (group.manualAcks()) {
-      finish(lease);
+    long nowMs = pulse();
+    if (lease.settle(outcome)) {
+      mode.report(List.of(lease), nowMs);
+    }
+    if (intake.isManual()) {
+      finish(lease.job);
     }
   }
 
-  /** The automatic ack. A handler that has lost its lease may have returned early, so its return proves nothing. */
-  synchronized void complete(Lease lease) {
-    if (!lease.isLost()) {
-      lease.settle(Outcome.DONE);
-    }
+  /** The automatic ack. A handler that was aborted may have returned early, so its return proves nothing. */
+  synchronized void complete(Job job) {
+    job.running().forEach(Lease::checkOutputs);
+    settleRest(job, Outcome.DONE);
   }
 
-  synchronized void finish(Lease lease) {
-    if (running.remove(lease)) {
-      mode.finish(lease);
+  /** Gives this outcome to the job's records that have none and were not aborted, and returns them. */
+  synchronized List<Lease> settleRest(Job job, Outcome outcome) {
+    long nowMs = pulse();
+    List<Lease> rest = job.running();
+    if (!rest.isEmpty()) {
+      rest.forEach(lease -> lease.settle(outcome));
+      mode.report(rest, nowMs);
+    }
+    return rest;
+  }
+
+  synchronized void finish(Job job) {
+    job.hasHandlerEnded = true;
+    if (running.remove(job)) {
+      mode.finish(job.leases);
       advance();
     }
   }
 
-  /** Hands out no more records. The leases of running ones are still extended. */
+  synchronized boolean isStopping() {
+    return stoppedAtMs != null;
+  }
+
+  /** Starts no more jobs. The running ones keep their leases, and the consumer ends after them. */
   synchronized void stop() {
-    isStopping = true;
-    notifyAll();
+    if (!isStopping()) {
+      stoppedAtMs = clockMs.getAsLong();
+      link.drain();
+      notifyAll();
+    }
     advance();
   }
 
@@ -111,18 +164,10 @@ final class GroupConsumer {
     stop();
   }
 
-  /** Waits until the acks are durable, also in an interrupted thread, and leaves the group. */
-  void close() {
-    synchronized (this) {
-      if (closeByMs == null) {
-        closeByMs = clockMs.getAsLong() + CLOSE_MS;
-        // A record that made its loop throw must count as an attempt, or it would never be parked.
-        hasAbandoned = running.stream().anyMatch(lease -> !lease.isSettled());
-        running.forEach(lease -> lease.lose("the consumer was closed"));
-        stop();
-      }
-    }
-    ended.join();
+  /** Stops without waiting for the running jobs. Their records get this outcome. */
+  synchronized void abandon(Outcome outcome, String why) {
+    stop();
+    List.copyOf(running).forEach(job -> cut(job, outcome, why));
   }
 
   /** The error that stopped the consumer, or null. */
@@ -145,20 +190,27 @@ final class GroupConsumer {
   }
 
   private void run() {
+    // The same poll ends the wait for a batch.
+    Duration poll = Duration.ofMillis(intake.waitMs() == 0 ? TICK_MS : Math.min(Math.max(intake.waitMs() / 2, 20), TICK_MS));
     try {
-      while (keepAlive()) {
-        read(session());
+      for (boolean isAlive = true; isAlive; ) {
+        try {
+          isAlive = keepTime();
+          if (isAlive) {
+            read(session(), poll);
+          }
+        } catch (RuntimeException | Error cause) {
+          // The stop deadline still needs this thread, even if an interrupt was the cause.
+          Thread.interrupted();
+          fail(cause);
+        }
       }
-    } catch (RuntimeException | Error cause) {
-      synchronized (this) {
-        running.forEach(lease -> lease.lose("the subscription failed"));
-        stopBecauseOf(cause);
-      }
-    } finally {
       Session last = session();
       if (last != null) {
         last.closeNormally();
       }
+      notices.flush();
+    } finally {
       ended.complete(null);
     }
   }
@@ -168,80 +220,176 @@ final class GroupConsumer {
   }
 
   /** Returns false once the consumer has ended. */
-  private synchronized boolean keepAlive() {
-    if (hasLeft || (closeByMs != null && mode == null)) {
-      return false;
+  private synchronized boolean keepTime() {
+    long nowMs = pulse();
+    long deafMs = Math.max(0, nowMs - listenedAtMs - 2 * TICK_MS);
+    boolean isDue = nowMs / TICK_MS != listenedAtMs / TICK_MS;
+    listenedAtMs = nowMs;
+    if (isDue && !hasEnded) {
+      link.dropIfSilent(nowMs, deafMs);
+      checkDeadlines(nowMs);
+      warnOfWaits(nowMs);
     }
-    if (closeByMs != null && clockMs.getAsLong() >= closeByMs) {
-      warn("No broker confirmed the last acks of group '" + group.name() + "'. Some records may be delivered again.");
-      return false;
-    }
-    tickIfDue();
-    link.connectIfDue(clockMs.getAsLong());
     advance();
-    return true;
+    if (!hasEnded) {
+      link.connectIfDue(nowMs);
+    }
+    return !hasEnded;
   }
 
-  private void read(Session session) {
+  private void read(Session session, Duration poll) {
     if (session == null) {
-      Brokers.sleep(TICK_MS);
+      Brokers.sleep(poll.toMillis());
       return;
     }
     try {
-      receive(session, session.next(Duration.ofMillis(TICK_MS)));
+      receive(session.next(poll));
     } catch (SynodException end) {
       synchronized (this) {
-        if (session == link.session()) {
-          link.recover(end, clockMs.getAsLong());
-        }
+        link.recover(end, pulse());
       }
     }
   }
 
-  private synchronized void receive(Session session, Frame frame) {
-    // After a pause of the process, this drops the session, because its waiting frames are out of date.
-    long nowMs = tickIfDue();
-    if (frame == null || session != link.session()) {
+  private synchronized void receive(Frame frame) {
+    if (frame == null) {
       return;
     }
+    long nowMs = pulse();
+    // The time before this frame does not excuse the silence after it.
+    listenedAtMs = Math.max(listenedAtMs, nowMs - TICK_MS);
+    boolean wasCurrent = link.isCurrent();
     link.onFrame(frame, nowMs);
     if (frame.type().equals("subscribed") && mode == null) {
-      mode = link.mode() == Group.Mode.QUEUE ? new QueueMode(link::send) : new OrderedMode(link::send);
+      mode = link.mode() == Group.Mode.QUEUE ? new QueueMode(link, warnings, intake) : new OrderedMode(link, warnings, intake);
     } else if (frame.type().equals("end")) {
-      hasLeft = closeByMs != null;
+      hasEnded = closeByMs != null;
     } else if (frame.type().equals("reset")) {
-      warn(frame.header().get("lost") + " records of '" + topic + "' were trimmed before group '" + group.name() + "' read them.");
+      warnings.trimmed(frame.header().get("lost").getAsLong());
     }
     if (mode != null) {
       mode.onFrame(frame, nowMs);
+      if (!wasCurrent && link.isCurrent()) {
+        mode.onCurrent(nowMs);
+      }
     }
   }
 
-  /** Returns the time for which the session and the leases have been checked. */
-  private long tickIfDue() {
+  /** Keeps the leases alive, and returns the time. Handlers call it too, because after a stall they may be the first to run. */
+  private long pulse() {
     long nowMs = clockMs.getAsLong();
-    if (nowMs >= tickAtMs) {
-      tickAtMs = nowMs + TICK_MS;
-      link.dropIfSilent(nowMs);
-      if (mode != null) {
-        mode.tick(nowMs);
-      }
+    long stillMs = nowMs - tickedAtMs;
+    if (stillMs < TICK_MS) {
+      return nowMs;
     }
+    tickedAtMs = nowMs;
+    if (mode == null || hasEnded || link.isClosed()) {
+      return nowMs;
+    }
+    if (stillMs >= link.leaseMs() / 3) {
+      warnings.stalled(leases().stream().filter(lease -> !lease.isAborted()).toList(), stillMs, link.leaseMs());
+      link.doubt(nowMs);
+    }
+    if (stillMs >= PAUSE_MS) {
+      stalledAtMs = nowMs;
+    }
+    if (!running.isEmpty()) {
+      link.showLife(nowMs);
+    }
+    mode.tick(nowMs);
     return nowMs;
   }
 
-  private void advance() {
-    if (!isStopping) {
-      notify();
-    } else if (mode != null) {
-      mode.releaseIdle();
-      if (closeByMs != null && mode.isFlushed()) {
-        link.unsubscribe(hasAbandoned);
+  private void checkDeadlines(long nowMs) {
+    for (Job job : List.copyOf(running)) {
+      if (nowMs - job.sinceMs >= link.timeoutMs()) {
+        timeOut(job);
+      } else if (intake.isManual() && !job.leases.get(0).isRunning()) {
+        finish(job);
       }
+    }
+    Duration stopTimeout = group.stopTimeout();
+    if (isStopping() && stopTimeout != null && nowMs - stoppedAtMs >= stopTimeout.toMillis() && !running.isEmpty()) {
+      List<Lease> late = leases().stream().filter(Lease::isRunning).toList();
+      if (!late.isEmpty()) {
+        warnings.stopped(late, stopTimeout.toMillis());
+      }
+      abandon(Outcome.GIVEN_BACK, "the consumer is stopping");
+    }
+    if (closeByMs != null && nowMs >= closeByMs) {
+      warnings.unconfirmed();
+      hasEnded = true;
     }
   }
 
-  private static void warn(String message) {
-    Reachability.LOG.log(System.Logger.Level.WARNING, message);
+  private void warnOfWaits(long nowMs) {
+    if (mode == null || link.isClosed()) {
+      return;
+    }
+    long silentSinceMs = link.isSubscribed() ? mode.waitingSinceMs(nowMs) : link.silentSinceMs();
+    boolean isOutage = nowMs - Math.max(silentSinceMs, stalledAtMs) >= OUTAGE_MS;
+    if (isOutage && !hasWarnedOfOutage && !running.isEmpty()) {
+      warnings.outage(leases());
+    }
+    hasWarnedOfOutage = isOutage && (hasWarnedOfOutage || !running.isEmpty());
+    boolean isWaiting = intake.isManual() && idleCount > 0 && !running.isEmpty();
+    if (isWaiting && !hasWarnedOfAcks && nowMs - running.iterator().next().sinceMs >= link.leaseMs()) {
+      hasWarnedOfAcks = true;
+      warnings.unacknowledged(leases());
+    }
+  }
+
+  private void timeOut(Job job) {
+    String reason = "The handler exceeded the time limit of the group (timeoutMs: " + link.timeoutMs() + ").";
+    if (!job.running().isEmpty()) {
+      warnings.timedOut(job.running(), reason);
+    }
+    cut(job, Outcome.failed(reason, null), "its time limit has passed");
+  }
+
+  /** Ends a job, whether or not its handler reacts. */
+  private void cut(Job job, Outcome outcome, String why) {
+    settleRest(job, outcome).forEach(lease -> lease.abort(why));
+    job.interruptIfFutile();
+    finish(job);
+    if (job.runner != null) {
+      job.runner.replace();
+    }
+  }
+
+  /** Wakes an idle thread, or takes the next step towards the end: waits for the handlers, then for their acks, and leaves. */
+  private void advance() {
+    if (!isStopping()) {
+      notify();
+      return;
+    }
+    long nowMs = clockMs.getAsLong();
+    if (mode != null && !link.isClosed()) {
+      mode.releaseIdle(nowMs);
+    }
+    if (!running.isEmpty()) {
+      return;
+    }
+    if (mode == null || link.isClosed()) {
+      hasEnded = true;
+      return;
+    }
+    if (closeByMs == null) {
+      closeByMs = nowMs + CLOSE_MS;
+    }
+    if (link.isCurrent() && mode.isFlushed()) {
+      link.leave();
+    }
+  }
+
+  /** Reconnecting cannot help. */
+  private synchronized void fail(Throwable cause) {
+    link.close();
+    Lease.abortAll(leases(), "the subscription failed");
+    stopBecauseOf(cause);
+  }
+
+  private List<Lease> leases() {
+    return running.stream().flatMap(job -> job.leases.stream()).toList();
   }
 }

@@ -1,15 +1,16 @@
 package dev.synod.client;
 
-import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 import dev.synod.client.Frames.Frame;
 import java.util.Locale;
 import java.util.function.LongConsumer;
 import okhttp3.HttpUrl;
 import okhttp3.OkHttpClient;
 
-/** The subscription to a group, across as many sessions and brokers as it takes. The lock of its GroupConsumer guards it. */
+/**
+ * The subscription to a group, across as many sessions and brokers as it takes. The lock of its GroupConsumer guards it, and only the
+ * consumer's own thread replaces the session.
+ */
 final class GroupLink {
   private static final long GRANT_BYTES = 1 << 20;
 
@@ -22,30 +23,49 @@ final class GroupLink {
   private final Brokers brokers;
   private final OkHttpClient connections;
   private final String topic;
+  private final Notices notices;
   private final LongConsumer onDisconnected;
 
   /** Takes on the mode and the member id that the broker reports. */
   private Group group;
 
+  /** With this, a reconnect cannot create the group again. */
+  private String groupId;
+
+  private String topicId;
+  private long leaseMs;
+  private long timeoutMs = Long.MAX_VALUE;
+
   private Session session;
   private boolean isSubscribed;
-  private boolean hasUnsubscribed;
+  private boolean isDraining;
+  private boolean hasLeft;
+  private boolean isClosed;
   private int brokerIndex;
   private int failures;
   private long connectAtMs = Long.MIN_VALUE;
+
+  /** When the last frame arrived, plus the time since then in which this process did not listen. */
   private long heardAtMs;
-  private long leaseMs;
+
+  private long silentSinceMs;
+  private long pingedAtMs;
+
+  // The pings and pongs of this session. The frames before pong number doubtedUntil may be out of date.
+  private long pingCount;
+  private long pongCount;
+  private long doubtedUntil;
 
   // The credit that this session has been granted and has not used yet.
   private long creditRecords;
   private long creditBytes;
 
-  /** The listener gets the time before which no other member can get this member's partitions. */
-  GroupLink(Brokers brokers, OkHttpClient connections, String topic, Group group, LongConsumer onDisconnected) {
+  GroupLink(Brokers brokers, OkHttpClient connections, String topic, Group group, Notices notices, LongConsumer onDisconnected) {
     this.brokers = brokers;
     this.connections = connections.newBuilder().socketFactory(new NoDelaySockets(connections.socketFactory())).build();
     this.topic = topic;
     this.group = group;
+    this.notices = notices;
     this.onDisconnected = onDisconnected;
   }
 
@@ -53,29 +73,63 @@ final class GroupLink {
     return group.mode();
   }
 
+  String topicId() {
+    return topicId;
+  }
+
+  long leaseMs() {
+    return leaseMs;
+  }
+
+  /** The time limit of the group, or Long.MAX_VALUE. */
+  long timeoutMs() {
+    return timeoutMs;
+  }
+
   /** Null between two connections. */
   Session session() {
     return session;
   }
 
+  boolean isSubscribed() {
+    return isSubscribed;
+  }
+
+  /** Subscribed, and no frames from before a stall of this process wait in the session. */
+  boolean isCurrent() {
+    return isSubscribed && pongCount >= doubtedUntil;
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Without a subscription: when the last one was last heard. */
+  long silentSinceMs() {
+    return silentSinceMs;
+  }
+
   void connectIfDue(long nowMs) {
-    if (session != null || nowMs < connectAtMs) {
+    if (session != null || isClosed || nowMs < connectAtMs) {
       return;
     }
     heardAtMs = nowMs;
     creditRecords = 0;
     creditBytes = 0;
-    hasUnsubscribed = false;
+    pingCount = 0;
+    pongCount = 0;
+    doubtedUntil = 0;
+    hasLeft = false;
     String mode = mode() == null ? null : mode().name().toLowerCase(Locale.ROOT);
     JsonObject subscribe = Session.frame("subscribe", "id", Session.SID, "topic", topic, "from", group.from());
-    subscribe.add("group", Frames.object("name", group.name(), "mode", mode, "member", group.member()));
+    subscribe.add("group", Frames.object("name", group.name(), "id", groupId, "mode", mode, "member", group.member()));
     subscribe.add("credit", Frames.object("records", 0, "bytes", 0));
     session = new Session(connections, broker(), subscribe, null);
   }
 
   /** Drops the frame if the client is not subscribed. */
   void send(JsonObject frame) {
-    if (isSubscribed && !hasUnsubscribed) {
+    if (isSubscribed && !hasLeft) {
       session.send(frame);
     }
   }
@@ -91,32 +145,55 @@ final class GroupLink {
     }
   }
 
-  /** Has an effect once per subscribed session. */
-  void unsubscribe(boolean countsAttempts) {
-    send(Session.frame("unsubscribe", "id", "end", "rest", countsAttempts ? null : "released"));
-    hasUnsubscribed = isSubscribed;
+  /** For a busy process, in which the thread that answers the broker's pings may be late. */
+  void showLife(long nowMs) {
+    if (nowMs - pingedAtMs >= leaseMs / 6) {
+      ping(nowMs);
+    }
+  }
+
+  /** This process was blocked. The link is current again once the broker has answered a ping. */
+  void doubt(long nowMs) {
+    ping(nowMs);
+    doubtedUntil = pingCount;
+  }
+
+  /** Asks for no more records, in this session and all later ones. */
+  void drain() {
+    isDraining = true;
+    send(Session.frame("drain"));
+  }
+
+  /** The broker replies with {@code end} once all acks are durable. Has an effect once per subscribed session. */
+  void leave() {
+    send(Session.frame("unsubscribe", "id", "end", "rest", "released"));
+    hasLeft = isSubscribed;
   }
 
   void onFrame(Frame frame, long nowMs) {
     heardAtMs = nowMs;
     creditRecords -= frame.records().size();
     frame.records().forEach(record -> creditBytes -= record.size());
-    if (frame.type().equals("subscribed")) {
-      joined(frame.header());
-    } else if (frame.type().equals("heartbeat")) {
-      for (JsonElement each : frame.header().getAsJsonArray("subs")) {
-        if (each.getAsJsonObject().get("leaseMs") instanceof JsonPrimitive changed) {
-          leaseMs = changed.getAsLong();
-        }
-      }
+    switch (frame.type()) {
+      case "subscribed" -> joined(frame.header(), nowMs);
+      case "heartbeat" -> frame.header().getAsJsonArray("subs").forEach(each -> configure(each.getAsJsonObject()));
+      case "pong" -> pongCount++;
+      default -> {}
     }
   }
 
-  void dropIfSilent(long nowMs) {
+  /** Reconnects if the broker has been silent for too long. For the last {@code deafMs}, this process did not listen. */
+  void dropIfSilent(long nowMs, long deafMs) {
     long limitMs = isSubscribed ? Math.min(leaseMs / 2, SILENCE_MS_MAX) : JOIN_MS;
+    heardAtMs = Math.min(nowMs, heardAtMs + deafMs);
     if (session != null && nowMs - heardAtMs >= limitMs) {
-      recover(new NoAnswer(broker() + " sent nothing for " + limitMs + " ms.", true, null), nowMs);
+      drop("sent nothing for " + limitMs + " ms", nowMs);
     }
+  }
+
+  /** Reconnects, and keeps the leases. */
+  void drop(String fault, long nowMs) {
+    recover(new NoAnswer(broker() + " " + fault + ".", true, null), nowMs);
   }
 
   /** Switches to the next broker and backs off. Throws the failure if reconnecting cannot help. */
@@ -128,25 +205,58 @@ final class GroupLink {
     session = null;
     if (isSubscribed) {
       isSubscribed = false;
-      onDisconnected.accept(heardAtMs + leaseMs / 2);
+      silentSinceMs = heardAtMs;
+      onDisconnected.accept(nowMs);
     } else {
-      String prefix = failure instanceof SynodProblem ? broker() + " reports " : "";
-      brokers.reachability.failed(broker(), prefix + failure.getMessage());
+      HttpUrl broker = broker();
+      String prefix = failure instanceof SynodProblem ? broker + " reports " : "";
+      notices.log(() -> brokers.reachability.failed(broker, prefix + failure.getMessage()));
     }
     brokerIndex = (brokerIndex + 1) % brokers.urls.size();
     connectAtMs = nowMs + Brokers.pauseMs(++failures, failure);
   }
 
-  private void joined(JsonObject subscribed) {
+  /** Ends the subscription without leaving the group. */
+  void close() {
+    if (session != null) {
+      session.close();
+    }
+    session = null;
+    isSubscribed = false;
+    isClosed = true;
+  }
+
+  private void joined(JsonObject subscribed, long nowMs) {
     if (!subscribed.has("mode")) {
       throw new SynodException(broker() + " does not support consumer groups. Upgrade it.", null);
     }
     group = group.withMode(Group.Mode.valueOf(subscribed.get("mode").getAsString().toUpperCase(Locale.ROOT)));
-    group = group.withMember(subscribed.has("member") ? subscribed.get("member").getAsString() : null);
-    leaseMs = subscribed.get("leaseMs").getAsLong();
+    if (subscribed.has("member")) {
+      group = group.withMember(subscribed.get("member").getAsString());
+    }
+    groupId = subscribed.get("groupId").getAsString();
+    topicId = subscribed.get("topicId").getAsString();
+    configure(subscribed);
     isSubscribed = true;
+    pingedAtMs = nowMs;
     failures = 0;
-    brokers.reachability.reached();
+    if (isDraining) {
+      drain();
+    }
+    notices.log(brokers.reachability::reached);
+  }
+
+  private void configure(JsonObject times) {
+    leaseMs = times.has("leaseMs") ? times.get("leaseMs").getAsLong() : leaseMs;
+    timeoutMs = times.has("timeoutMs") ? times.get("timeoutMs").getAsLong() : Long.MAX_VALUE;
+  }
+
+  private void ping(long nowMs) {
+    if (isSubscribed) {
+      pingedAtMs = nowMs;
+      pingCount++;
+      session.send(Frames.object("type", "ping"));
+    }
   }
 
   private HttpUrl broker() {

@@ -4,24 +4,25 @@ import com.google.gson.JsonElement;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
- * A record that a consumer group has leased to this process. Any thread may use it. Only the first of {@code done}, {@code fail}
- * and {@code release} counts.
+ * A record that a consumer group has leased to this process. Any thread may use it. Only the first of {@code done}, {@code fail},
+ * {@code park} and {@code release} counts.
  */
 public final class GroupRecord {
   final GroupConsumer consumer;
   final Lease lease;
+  private final String topicId;
 
-  GroupRecord(GroupConsumer consumer, Lease lease) {
+  GroupRecord(GroupConsumer consumer, Lease lease, String topicId) {
     this.consumer = consumer;
     this.lease = lease;
+    this.topicId = topicId;
   }
 
   /** The stored record, with its headers, timestamp and all other fields. */
   public SynodRecord stored() {
-    return lease.received.record();
+    return lease.record;
   }
 
   public int partition() {
@@ -48,30 +49,39 @@ public final class GroupRecord {
     return stored().json();
   }
 
+  /** Changes if the topic is deleted and created again, and its offsets begin at 0 again. */
+  public String topicId() {
+    return topicId;
+  }
+
   /** Starts at 1. */
   public int attempt() {
-    return lease.received.attempt();
+    return lease.attempt;
   }
 
   /** Identifies the group and the partition. A seek changes it. */
   public String source() {
-    return lease.received.source();
+    return lease.source;
   }
 
   /** In ordered mode, grows with each new owner of the partition. Another system can use it to reject a former owner. */
   public OptionalLong fence() {
-    Long fence = lease.received.fence();
-    return fence == null ? OptionalLong.empty() : OptionalLong.of(fence);
+    return lease.fence == null ? OptionalLong.empty() : OptionalLong.of(lease.fence);
   }
 
-  /** Whether another worker may get the record. From then on, only an explicit {@code done} acknowledges it. */
+  /**
+   * Whether the work on this record should stop: a broker has reported it lost, or the time limit or the stop timeout has passed. From
+   * then on, the handler's return does not acknowledge it.
+   */
   public boolean isLost() {
-    return lease.isLost();
+    return lease.isAborted();
   }
 
-  /** Completes with the reason if the lease is lost, and otherwise never. */
+  /** Completes with the reason once the record {@link #isLost}, and otherwise never. */
   public CompletableFuture<String> whenLost() {
-    return lease.lost.thenApplyAsync(Function.identity());
+    synchronized (consumer) {
+      return lease.whenAborted(consumer.notices.callbacks());
+    }
   }
 
   /**
@@ -97,13 +107,23 @@ public final class GroupRecord {
     consumer.settle(lease, Outcome.failed(reason, delay));
   }
 
-  /** Gives the record back without counting the attempt. It is delivered again at once. */
+  /** Parks the record at once, because another attempt cannot succeed. */
+  public void park(String reason) {
+    consumer.settle(lease, Outcome.parked(reason));
+  }
+
+  /** Gives the record back without counting the attempt. It is delivered again after a second. */
   public void release() {
-    consumer.settle(lease, Outcome.RELEASED);
+    release(null);
+  }
+
+  /** The same, with the time until it is delivered again, at most 12 hours. */
+  public void release(Duration delay) {
+    consumer.settle(lease, Outcome.released(delay));
   }
 
   @Override
   public String toString() {
-    return "Record " + lease.received.id() + " of '" + stored().topic() + "'";
+    return "Record " + lease.id + " of '" + stored().topic() + "'";
   }
 }

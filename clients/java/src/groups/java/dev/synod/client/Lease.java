@@ -1,24 +1,52 @@
 package dev.synod.client;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.synod.client.Frames.Frame;
+import dev.synod.client.Frames.Sized;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
+import java.util.concurrent.Executor;
 import okio.ByteString;
 
-/** One attempt at one record. The lock of its GroupConsumer guards it. */
+/** One attempt at one record, from its arrival on. The lock of its GroupConsumer guards it. */
 final class Lease {
-  final Received received;
+  /** Such as {@code 0@17}. */
+  final String id;
 
-  /** Completes under the lock, so it must not run the application's code directly. */
-  final CompletableFuture<String> lost = new CompletableFuture<>();
+  final SynodRecord record;
+  final int sizeBytes;
+  final int attempt;
+  final String source;
+  final long receivedAtMs;
 
-  private final BiConsumer<Lease, Outcome> report;
+  /** Null in queue mode. */
+  final Long fence;
+
+  /** Null until the application has got the record. */
+  Job job;
+
+  Outcome outcome;
+
+  /** In ordered mode: an earlier record of the partition is not done. */
+  boolean isBehind;
+
+  /** Null in ordered mode. */
+  QueueMode.Delivery delivery;
 
   /** The produces from this record, by topic. */
   private final Map<String, Output> outputs = new HashMap<>();
 
-  private boolean isSettled;
+  private volatile String abortReason;
+
+  /** Null unless the application has asked for it. */
+  private CompletableFuture<String> aborted;
+
+  private Executor callbacks;
 
   enum OutputState {
     RUNNING,
@@ -28,55 +56,108 @@ final class Lease {
 
   private record Output(ByteString digest, OutputState state) {}
 
-  Lease(Received received, BiConsumer<Lease, Outcome> report) {
-    this.received = received;
-    this.report = report;
+  private Lease(JsonObject header, Sized sized, int attempt, long nowMs) {
+    this.record = sized.record();
+    this.id = record.partition() + "@" + record.offset();
+    this.sizeBytes = sized.size();
+    this.attempt = attempt;
+    this.source = header.get("source").getAsString();
+    this.fence = header.has("fence") ? header.get("fence").getAsLong() : null;
+    this.receivedAtMs = nowMs;
   }
 
-  boolean isSettled() {
-    return isSettled;
-  }
-
-  boolean isLost() {
-    return lost.isDone();
-  }
-
-  void lose(String why) {
-    if (!isSettled) {
-      lost.complete("The lease of record " + received.id() + " is lost: " + why + ". Another worker may get the record.");
+  static List<Lease> allOf(Frame frame, long nowMs) {
+    Iterator<JsonElement> heads = frame.header().getAsJsonArray("records").iterator();
+    List<Lease> all = new ArrayList<>();
+    for (Sized each : frame.records()) {
+      all.add(new Lease(frame.header(), each, heads.next().getAsJsonObject().get("attempt").getAsInt(), nowMs));
     }
+    return all;
   }
 
-  void settle(Outcome outcome) {
-    if (isSettled) {
+  static List<String> idsOf(List<Lease> leases) {
+    return leases.stream().map(lease -> lease.id).toList();
+  }
+
+  /** Aborts the leases that have no outcome, and then interrupts each of their handlers once. */
+  static void abortAll(List<Lease> leases, String why) {
+    List<Job> jobs = leases.stream().filter(Lease::isRunning).map(lease -> lease.job).distinct().toList();
+    leases.stream().filter(lease -> lease.outcome == null).forEach(lease -> lease.abort(why));
+    jobs.forEach(Job::interruptIfFutile);
+  }
+
+  long offset() {
+    return record.offset();
+  }
+
+  /** The application has the record, and may still be working on it. */
+  boolean isRunning() {
+    return job != null && outcome == null && !isAborted();
+  }
+
+  boolean isDone() {
+    return outcome == Outcome.DONE;
+  }
+
+  boolean isAborted() {
+    return abortReason != null;
+  }
+
+  CompletableFuture<String> whenAborted(Executor callbacks) {
+    if (isAborted()) {
+      return CompletableFuture.completedFuture(abortReason);
+    }
+    if (aborted == null) {
+      this.aborted = new CompletableFuture<>();
+      this.callbacks = callbacks;
+    }
+    return aborted.copy();
+  }
+
+  /** Does not interrupt the handler. */
+  void abort(String why) {
+    if (isAborted()) {
       return;
     }
-    boolean isDone = outcome.kind() == Outcome.Kind.DONE;
-    // The output could still fail, or be overtaken by that of the next record.
-    if (isDone && outputs.values().stream().anyMatch(output -> output.state == OutputState.RUNNING)) {
-      throw new IllegalStateException(
-          "The output of record " + received.id() + " is not stored yet. Wait for produce before the record is done.");
-    }
-    isSettled = true;
-    if (isDone || !isLost()) {
-      report.accept(this, outcome);
+    abortReason = "The lease of record " + id + " has ended: " + why + ". Another worker may get the record.";
+    if (aborted != null) {
+      callbacks.execute(() -> aborted.complete(abortReason));
     }
   }
 
-  boolean hasOutputs() {
-    return !outputs.isEmpty();
+  /** Returns whether the outcome counts. After an abort only DONE does, because the record is no longer ours to fail. */
+  boolean settle(Outcome given) {
+    if (outcome != null || (isAborted() && given != Outcome.DONE)) {
+      return false;
+    }
+    if (given == Outcome.DONE) {
+      checkOutputs();
+    }
+    outcome = given;
+    return true;
+  }
+
+  /** A running output could still fail, or be overtaken by that of the next record. */
+  void checkOutputs() {
+    if (!outputs.isEmpty() && outputs.values().stream().anyMatch(output -> output.state == OutputState.RUNNING)) {
+      throw new IllegalStateException("The output of record " + id + " is not stored yet. Wait for produce before the record is done.");
+    }
   }
 
   void beginOutput(String topic, ByteString digest) {
-    if (isSettled) {
+    if (outcome != null) {
+      throw new IllegalStateException("Record " + id + " is already finished. Produce its output before it is done, failed or released.");
+    }
+    // The broker would drop the output of the earlier record, if that came later.
+    if (isBehind) {
       throw new IllegalStateException(
-          "Record " + received.id() + " is already finished. Produce its output before it is done, failed or released.");
+          "Record " + id + " cannot have an output yet. Call done on the earlier records of its partition first.");
     }
     // The broker would take a second output for a repeat of the first, and drop it.
     Output earlier = outputs.get(topic);
     if (earlier != null && !earlier.equals(new Output(digest, OutputState.FAILED))) {
       throw new IllegalStateException(
-          "Record " + received.id() + " already has an output in '" + topic + "'. Pass all its records for that topic to one call.");
+          "Record " + id + " already has an output in '" + topic + "'. Pass all its records for that topic to one call.");
     }
     outputs.put(topic, new Output(digest, OutputState.RUNNING));
   }

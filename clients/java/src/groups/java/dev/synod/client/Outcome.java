@@ -1,42 +1,49 @@
 package dev.synod.client;
 
 import com.google.gson.JsonObject;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** How an attempt ended. Only a failure has a reason or a delay, and both may be null. */
+/**
+ * How an attempt ended. The reason and the delay may be null. Both stay within the broker's bounds, because a rejected ack would end
+ * the subscription.
+ */
 record Outcome(Kind kind, String reason, Long delayMs) {
   static final Outcome DONE = new Outcome(Kind.DONE, null, null);
-  static final Outcome RELEASED = new Outcome(Kind.RELEASED, null, null);
+
+  /** For records that the library gives back by itself. */
+  static final Outcome GIVEN_BACK = new Outcome(Kind.RELEASED, null, 0L);
 
   private static final Duration DELAY_MAX = Duration.ofHours(12);
-  private static final int REASON_BYTES_MAX = 200;
 
   enum Kind {
     DONE,
     FAILED,
+    PARKED,
     RELEASED
   }
 
-  /** Keeps the failure within the broker's bounds, because a rejected ack would end the subscription. */
   static Outcome failed(String reason, Duration delay) {
-    return new Outcome(Kind.FAILED, reason == null ? null : shortened(reason), delay == null ? null : boundedMs(delay));
+    return new Outcome(Kind.FAILED, Reasons.shortened(reason), boundedMs(delay));
+  }
+
+  static Outcome parked(String reason) {
+    return new Outcome(Kind.PARKED, Reasons.shortened(reason), null);
+  }
+
+  static Outcome released(Duration delay) {
+    return new Outcome(Kind.RELEASED, null, boundedMs(delay));
   }
 
   /** An element of an ack's {@code failed}. */
   JsonObject failureOf(String recordId, Long fence) {
-    return Frames.object("record", recordId, "fence", fence, "reason", reason, "delayMs", delayMs);
+    Boolean park = kind == Kind.PARKED ? Boolean.TRUE : null;
+    return Frames.object("record", recordId, "fence", fence, "reason", reason, "delayMs", delayMs, "park", park);
   }
 
-  private static String shortened(String reason) {
-    CharBuffer chars = CharBuffer.wrap(reason);
-    StandardCharsets.UTF_8.newEncoder().encode(chars, ByteBuffer.allocate(REASON_BYTES_MAX), true);
-    return reason.substring(0, chars.position());
-  }
-
-  private static long boundedMs(Duration delay) {
+  private static Long boundedMs(Duration delay) {
+    if (delay == null) {
+      return null;
+    }
     return delay.isNegative() ? 0 : (delay.compareTo(DELAY_MAX) > 0 ? DELAY_MAX : delay).toMillis();
   }
 }

@@ -1,55 +1,70 @@
 package dev.synod.client;
 
 import com.google.gson.JsonObject;
-import com.google.gson.JsonPrimitive;
 import dev.synod.client.Frames.Frame;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.TreeMap;
 
-/** Queue mode. Leases outlive a connection, because each ack names its delivery. */
+/** Queue mode. Leases outlive a connection, because each ack names its delivery. Only a broker can tell that one is lost. */
 final class QueueMode implements ConsumerMode {
-  /** Allows for clock drift and for the time that the records were in transit. */
-  private static final double USABLE_LEASE = 0.95;
+  private static final String GONE = "another worker has got it, its time limit has passed, or an operator has moved it";
 
-  private final Consumer<JsonObject> send;
-  private final Queue<Lease> ready = new ArrayDeque<>();
-  private final Map<String, Delivery> deliveries = new HashMap<>();
+  /** A record that has waited this much longer than its batch should is waiting for a busy handler. */
+  private static final long OVERDUE_MS = 500;
 
-  /** The outcomes that await their {@code acked}, by request id. */
-  private final Map<String, JsonObject> unconfirmed = new LinkedHashMap<>();
+  private final GroupLink link;
+  private final Warnings warnings;
+  private final Intake intake;
+  private final Deque<Lease> ready = new ArrayDeque<>();
 
-  private final Map<String, Extension> extensions = new HashMap<>();
+  /** The deliveries with unsettled records, by token. */
+  private final Map<String, Delivery> deliveries = new LinkedHashMap<>();
+
+  /** The latest lease of each record, from its arrival until its handler ends. */
+  private final Map<String, Lease> held = new HashMap<>();
+
+  /** The requests that await their {@code acked}, by id. */
+  private final TreeMap<Long, Request> unconfirmed = new TreeMap<>();
+
   private long lastId;
 
+  /** Nothing starts until the requests up to this id are confirmed. */
+  private long awaitedId;
+
   /** Records that share one lease. */
-  private static final class Delivery {
-    final String token;
-    final Set<Lease> unsettled = new HashSet<>();
-    long extendAtMs;
-    long expiresAtMs;
+  static final class Delivery {
+    private final String token;
+    private final Set<Lease> unsettled = new LinkedHashSet<>();
+    private long leaseMs;
+    private long extendedAtMs;
 
-    Delivery(String token, long startMs, long leaseMs) {
+    private Delivery(String token, long leaseMs, long nowMs) {
       this.token = token;
-      renew(startMs, leaseMs);
-    }
-
-    void renew(long startMs, long leaseMs) {
-      extendAtMs = startMs + leaseMs / 3;
-      expiresAtMs = startMs + (long) (leaseMs * USABLE_LEASE);
+      this.leaseMs = leaseMs;
+      this.extendedAtMs = nowMs;
     }
   }
 
-  private record Extension(Delivery delivery, long sentAtMs) {}
+  /** An outcome or an extension. {@code done} has the records that it acknowledges. */
+  private record Request(Delivery delivery, List<Lease> done, JsonObject ack, long sentAtMs) {
+    boolean isExtension() {
+      return ack.has("extend");
+    }
+  }
 
-  QueueMode(Consumer<JsonObject> send) {
-    this.send = send;
+  QueueMode(GroupLink link, Warnings warnings, Intake intake) {
+    this.link = link;
+    this.warnings = warnings;
+    this.intake = intake;
   }
 
   @Override
@@ -58,20 +73,34 @@ final class QueueMode implements ConsumerMode {
       case "records" -> receive(frame, nowMs);
       case "acked" -> confirm(frame.header());
       case "subscribed" -> {
-        unconfirmed.values().forEach(send);
-        extensions.clear();
-        deliveries.values().forEach(delivery -> extend(delivery, nowMs));
+        unconfirmed.values().removeIf(Request::isExtension);
+        unconfirmed.values().forEach(request -> link.send(request.ack));
       }
       default -> {}
     }
   }
 
   @Override
+  public void onCurrent(long nowMs) {
+    deliveries.values().forEach(delivery -> extend(delivery, nowMs));
+    // Records that have waited may have used up much of their time limit.
+    releaseIdle(nowMs);
+    awaitedId = lastId;
+  }
+
+  /** Does not wait for earlier replies, which a busy process may not have read yet. */
+  @Override
   public void tick(long nowMs) {
-    for (Delivery delivery : List.copyOf(deliveries.values())) {
-      if (nowMs >= delivery.expiresAtMs) {
-        List.copyOf(delivery.unsettled).forEach(lease -> lose(delivery, lease, "it expired before a broker extended it"));
-      } else if (nowMs >= delivery.extendAtMs) {
+    if (!link.isSubscribed()) {
+      return;
+    }
+    // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
+    boolean hasTimeLimit = link.timeoutMs() != Long.MAX_VALUE;
+    if (hasTimeLimit && !ready.isEmpty() && overdueMs(nowMs) >= Math.max(OVERDUE_MS, link.timeoutMs() / 10)) {
+      releaseIdle(nowMs);
+    }
+    for (Delivery delivery : deliveries.values()) {
+      if (nowMs - delivery.extendedAtMs >= delivery.leaseMs / 3) {
         extend(delivery, nowMs);
       }
     }
@@ -80,84 +109,158 @@ final class QueueMode implements ConsumerMode {
   /** No prefetch: a waiting record would be kept from other workers, and a crash would cost it an attempt. */
   @Override
   public int creditFor(int idleCount) {
-    return idleCount;
+    return isInDoubt() ? 0 : Math.max(0, idleCount * intake.limit() - ready.size());
   }
 
   @Override
-  public Lease take() {
-    return ready.poll();
-  }
-
-  @Override
-  public void releaseIdle() {
-    while (!ready.isEmpty()) {
-      ready.remove().settle(Outcome.RELEASED);
+  public List<Lease> take(long nowMs) {
+    if (ready.isEmpty() || isInDoubt() || (ready.size() < intake.limit() && overdueMs(nowMs) < 0)) {
+      return List.of();
     }
+    List<Lease> leases = new ArrayList<>();
+    while (leases.size() < intake.limit() && !ready.isEmpty()) {
+      leases.add(ready.remove());
+    }
+    return leases;
+  }
+
+  @Override
+  public void report(List<Lease> leases, long nowMs) {
+    Map<Delivery, List<Lease>> shares = new LinkedHashMap<>();
+    for (Lease lease : leases) {
+      detach(lease);
+      shares.computeIfAbsent(lease.delivery, delivery -> new ArrayList<>()).add(lease);
+    }
+    shares.forEach((delivery, share) -> acknowledge(delivery, share, nowMs));
+  }
+
+  @Override
+  public void finish(List<Lease> leases) {
+    leases.forEach(lease -> held.remove(lease.id, lease));
+  }
+
+  @Override
+  public void releaseIdle(long nowMs) {
+    List<Lease> idle = List.copyOf(ready);
+    ready.clear();
+    settle(idle, Outcome.GIVEN_BACK, nowMs);
+    finish(idle);
+  }
+
+  @Override
+  public long waitingSinceMs(long nowMs) {
+    return unconfirmed.isEmpty() ? nowMs : unconfirmed.firstEntry().getValue().sentAtMs;
   }
 
   private void receive(Frame frame, long nowMs) {
-    long leaseMs = frame.header().get("leaseMs").getAsLong();
-    Delivery delivery =
-        deliveries.computeIfAbsent(frame.header().get("delivery").getAsString(), token -> new Delivery(token, nowMs, leaseMs));
-    for (Received received : Received.allOf(frame)) {
-      Lease lease = new Lease(received, (settled, outcome) -> settle(delivery, settled, outcome));
-      delivery.unsettled.add(lease);
-      ready.add(lease);
-    }
-  }
-
-  private void settle(Delivery delivery, Lease lease, Outcome outcome) {
-    remove(delivery, lease);
-    String id = Long.toString(++lastId);
-    String record = lease.received.id();
-    JsonObject ack =
-        switch (outcome.kind()) {
-          case DONE -> ack(id, delivery, "done", List.of(record));
-          case RELEASED -> ack(id, delivery, "released", List.of(record));
-          case FAILED -> ack(id, delivery, "failed", List.of(outcome.failureOf(record, null)));
-        };
-    unconfirmed.put(id, ack);
-    send.accept(ack);
-  }
-
-  private void extend(Delivery delivery, long nowMs) {
-    String id = Long.toString(++lastId);
-    // The reply or a reconnect schedules the next extension.
-    delivery.extendAtMs = Long.MAX_VALUE;
-    extensions.put(id, new Extension(delivery, nowMs));
-    send.accept(ack(id, delivery, "extend", true));
-  }
-
-  private void confirm(JsonObject acked) {
-    String id = acked.get("id").getAsString();
-    unconfirmed.remove(id);
-    Extension extension = extensions.remove(id);
-    if (extension == null) {
-      return;
-    }
-    if (acked.has("leaseMs")) {
-      extension.delivery.renew(extension.sentAtMs, acked.get("leaseMs").getAsLong());
-    }
-    for (Lease lease : List.copyOf(extension.delivery.unsettled)) {
-      if (acked.getAsJsonArray("lost").contains(new JsonPrimitive(lease.received.id()))) {
-        lose(extension.delivery, lease, "the broker did not extend it");
+    String token = frame.header().get("delivery").getAsString();
+    Delivery delivery = deliveries.getOrDefault(token, new Delivery(token, frame.header().get("leaseMs").getAsLong(), nowMs));
+    for (Lease lease : Lease.allOf(frame, nowMs)) {
+      Lease earlier = held.get(lease.id);
+      boolean isOpen = earlier != null && earlier.outcome == null;
+      // A lease that expired while this process was blocked can come back to it. The work must not run twice.
+      if (isOpen && !earlier.isAborted() && earlier.source.equals(lease.source)) {
+        detach(earlier);
+        attach(earlier, delivery);
+        continue;
+      }
+      attach(lease, delivery);
+      if (lease.attempt > 1 && withdrawDone(lease)) {
+        settle(List.of(lease), Outcome.DONE, nowMs);
+      } else if (isOpen) {
+        settle(List.of(lease), Outcome.released(null), nowMs);
+      } else {
+        held.put(lease.id, lease);
+        ready.add(lease);
       }
     }
   }
 
-  private void lose(Delivery delivery, Lease lease, String why) {
-    remove(delivery, lease);
-    ready.remove(lease);
-    lease.lose(why);
+  /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
+  private boolean withdrawDone(Lease again) {
+    for (Request request : unconfirmed.values()) {
+      if (request.done.removeIf(lease -> lease.id.equals(again.id) && lease.source.equals(again.source))) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  private void remove(Delivery delivery, Lease lease) {
-    if (delivery.unsettled.remove(lease) && delivery.unsettled.isEmpty()) {
-      deliveries.remove(delivery.token);
+  private void settle(List<Lease> leases, Outcome outcome, long nowMs) {
+    leases.forEach(lease -> lease.settle(outcome));
+    report(leases, nowMs);
+  }
+
+  private void acknowledge(Delivery delivery, List<Lease> leases, long nowMs) {
+    Outcome outcome = leases.get(0).outcome;
+    List<String> ids = Lease.idsOf(leases);
+    JsonObject ack =
+        switch (outcome.kind()) {
+          case DONE -> Session.frame("ack", "done", ids);
+          case RELEASED -> Session.frame("ack", "released", ids, "delayMs", outcome.delayMs());
+          case FAILED, PARKED -> Session.frame("ack", "failed", ids.stream().map(id -> outcome.failureOf(id, null)).toList());
+        };
+    request(delivery, outcome == Outcome.DONE ? leases : new ArrayList<>(), ack, nowMs);
+  }
+
+  private void extend(Delivery delivery, long nowMs) {
+    delivery.extendedAtMs = nowMs;
+    request(delivery, new ArrayList<>(), Session.frame("ack", "extend", true), nowMs);
+  }
+
+  private void request(Delivery delivery, List<Lease> done, JsonObject ack, long nowMs) {
+    ack.addProperty("id", Long.toString(++lastId));
+    ack.addProperty("delivery", delivery.token);
+    unconfirmed.put(lastId, new Request(delivery, done, ack, nowMs));
+    link.send(ack);
+  }
+
+  private void confirm(JsonObject acked) {
+    Request request = unconfirmed.remove(acked.get("id").getAsLong());
+    if (request == null) {
+      return;
+    }
+    if (acked.has("leaseMs")) {
+      request.delivery.leaseMs = acked.get("leaseMs").getAsLong();
+    }
+    Set<String> lost = new HashSet<>();
+    acked.getAsJsonArray("lost").forEach(id -> lost.add(id.getAsString()));
+    if (lost.isEmpty()) {
+      return;
+    }
+    if (!request.isExtension()) {
+      List<String> late = Lease.idsOf(request.done).stream().filter(lost::contains).toList();
+      if (!late.isEmpty()) {
+        warnings.late(late, GONE);
+      }
+      return;
+    }
+    List<Lease> gone = request.delivery.unsettled.stream().filter(lease -> lost.contains(lease.id)).toList();
+    gone.forEach(this::detach);
+    warnings.lose(gone, GONE);
+    finish(ready.stream().filter(Lease::isAborted).toList());
+    ready.removeIf(Lease::isAborted);
+  }
+
+  private void attach(Lease lease, Delivery delivery) {
+    lease.delivery = delivery;
+    deliveries.put(delivery.token, delivery);
+    delivery.unsettled.add(lease);
+  }
+
+  /** The lease is no longer extended. */
+  private void detach(Lease lease) {
+    if (lease.delivery.unsettled.remove(lease) && lease.delivery.unsettled.isEmpty()) {
+      deliveries.remove(lease.delivery.token);
     }
   }
 
-  private static JsonObject ack(String id, Delivery delivery, String field, Object value) {
-    return Session.frame("ack", "id", id, "delivery", delivery.token, field, value);
+  /** How much longer the oldest waiting record has waited than a batch may take to fill. */
+  private long overdueMs(long nowMs) {
+    return nowMs - ready.element().receivedAtMs - intake.waitMsUnder(link.timeoutMs());
+  }
+
+  private boolean isInDoubt() {
+    return !unconfirmed.isEmpty() && unconfirmed.firstKey() <= awaitedId;
   }
 }

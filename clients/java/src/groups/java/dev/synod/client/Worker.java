@@ -1,40 +1,44 @@
 package dev.synod.client;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Threads that call a handler for the records of a group. They keep the JVM alive until the worker has stopped. */
+/**
+ * Threads that call a handler for the records of a group. The worker keeps the JVM alive until it has stopped. A handler that it has
+ * given up on does not.
+ */
 public final class Worker implements AutoCloseable {
   private final GroupConsumer consumer;
-  private final Handler handler;
-  private final List<Thread> threads = new ArrayList<>();
-  private final AtomicInteger runningCount;
+  private final Handler<Job> handler;
+  private final AtomicInteger threadCount = new AtomicInteger();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final Thread keeper;
 
+  /** @param <T> a GroupRecord, or a list of them */
   @FunctionalInterface
-  public interface Handler {
+  public interface Handler<T> {
     /**
-     * The record is done when this returns, and has failed when it throws. An {@link Error} also stops the worker. The thread is
-     * interrupted if the lease is lost.
+     * The records without an outcome of their own are done when this returns, and have failed when it throws anything. An
+     * OutOfMemoryError or another error of the JVM itself also stops the worker.
+     * <p>The thread is interrupted when all its open records are {@linkplain GroupRecord#isLost lost}. From then on, a return is no
+     * ack, even if the handler has swallowed the interrupt.
      */
-    void handle(GroupRecord record) throws Exception;
+    void handle(T input) throws Exception;
   }
 
-  Worker(GroupConsumer consumer, Handler handler) {
+  Worker(GroupConsumer consumer, Handler<Job> handler) {
     this.consumer = consumer;
     this.handler = handler;
-    runningCount = new AtomicInteger(consumer.group.concurrency());
-    for (int number = 1; number <= consumer.group.concurrency(); number++) {
-      Thread thread = new Thread(this::run, "synod-worker-" + consumer.group.name() + "-" + number);
-      thread.setDaemon(false);
-      threads.add(thread);
+    keeper = new Thread(this::awaitEnd, "synod-worker-" + consumer.group.name());
+    keeper.setDaemon(false);
+    keeper.start();
+    for (int left = consumer.group.concurrency(); left > 0; left--) {
+      addThread();
     }
-    threads.forEach(Thread::start);
   }
 
-  /** Returns at once. The worker takes no more records, finishes those in progress, and leaves the group. */
+  /** Returns at once. The worker takes no more records, finishes those in progress within the stop timeout, and leaves the group. */
   public void stop() {
     consumer.stop();
   }
@@ -45,69 +49,116 @@ public final class Worker implements AutoCloseable {
    * @throws SynodException the error that stopped the worker, if one did
    */
   public void join() throws InterruptedException {
-    for (Thread thread : threads) {
-      thread.join();
-    }
+    keeper.join();
     consumer.throwFailure();
   }
 
   /**
-   * Stops the worker, and waits for the handlers and then about 10 seconds at most for their acks. In a handler, it does not wait.
+   * Stops the worker, and waits for the handlers or the stop timeout, and then about 10 seconds at most for the acks. In a handler, it
+   * does not wait.
    *
    * @throws SynodException the error that stopped the worker, unless it has already been thrown
    */
   @Override
   public void close() {
     stop();
-    if (!threads.contains(Thread.currentThread())) {
+    if (!(Thread.currentThread() instanceof HandlerThread thread && thread.worker() == this)) {
       ended.join();
       consumer.throwUnreportedFailure();
     }
   }
 
-  private void run() {
+  private void addThread() {
     try {
-      for (Lease lease = consumer.next(); lease != null; lease = consumer.next()) {
-        handle(lease);
+      if (!consumer.isStopping()) {
+        new HandlerThread().start();
       }
-    } catch (InterruptedException | RuntimeException | Error cause) {
-      consumer.stopBecauseOf(cause);
-    } finally {
-      if (runningCount.decrementAndGet() == 0) {
-        end();
-      }
+    } catch (OutOfMemoryError noMoreThreads) {
+      consumer.stopBecauseOf(noMoreThreads);
     }
   }
 
-  private void handle(Lease lease) {
-    GroupRecord record = new GroupRecord(consumer, lease);
-    lease.lost.thenRun(Thread.currentThread()::interrupt);
+  private void awaitEnd() {
     try {
-      handler.handle(record);
-      consumer.complete(lease);
-    } catch (Exception thrown) {
-      record.fail(thrown.toString());
-      // An interrupt would close a log file that uses a channel.
-      Thread.interrupted();
-      String message = record + " failed on attempt " + record.attempt() + ". " + lease.lost.getNow("");
-      Reachability.LOG.log(System.Logger.Level.WARNING, message.strip(), thrown);
-    } catch (Error fault) {
-      record.fail(fault.toString());
-      throw fault;
+      consumer.ended.join();
+      // The application may never call join.
+      if (consumer.failure() != null) {
+        consumer.warnings.workerEnded(consumer.failure());
+      }
     } finally {
-      consumer.finish(lease);
-      // The lease is settled or lost by now, so no later interrupt can hit the next record.
+      ended.complete(null);
+    }
+  }
+
+  private void handle(Job job) {
+    try {
+      handler.handle(job);
+      consumer.complete(job);
+    } catch (Throwable thrown) {
+      // A record can cause any other Error, such as an endless recursion, and the JVM is sound afterwards.
+      if (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError)) {
+        consumer.stopBecauseOf(thrown);
+      }
+      fail(job, thrown);
+    } finally {
+      consumer.finish(job);
+      // No interrupt follows the end of the job, so none can hit the next one.
       Thread.interrupted();
     }
   }
 
-  private void end() {
-    consumer.close();
-    ended.complete(null);
-    // The application may never call join.
-    if (consumer.failure() != null) {
-      String message = "The worker of group '" + consumer.group.name() + "' has stopped. " + consumer.failure().getMessage();
-      Reachability.LOG.log(System.Logger.Level.ERROR, message);
+  private void fail(Job job, Throwable thrown) {
+    String reason = Reasons.of(thrown);
+    boolean isPermanent = PermanentFailure.is(thrown);
+    Outcome outcome;
+    List<Lease> failed;
+    synchronized (consumer) {
+      job.hasHandlerEnded = true;
+      // An exception does not tell which record of a batch it is about.
+      outcome = isPermanent && job.running().size() == 1 ? Outcome.parked(reason) : Outcome.failed(reason, null);
+      failed = consumer.settleRest(job, outcome);
+    }
+    // An interrupt would close a log file that uses a channel.
+    Thread.interrupted();
+    // An aborted handler is expected to throw, and its abort has had a warning.
+    if (!failed.isEmpty() || job.leases.stream().noneMatch(Lease::isAborted)) {
+      consumer.warnings.failed(failed.isEmpty() ? job.leases : failed, outcome, thrown);
+    }
+  }
+
+  private final class HandlerThread extends Thread implements Job.Runner {
+    private volatile boolean isReplaced;
+
+    HandlerThread() {
+      super("synod-worker-" + consumer.group.name() + "-" + threadCount.incrementAndGet());
+      setDaemon(true);
+    }
+
+    Worker worker() {
+      return Worker.this;
+    }
+
+    @Override
+    public void replace() {
+      isReplaced = true;
+      addThread();
+    }
+
+    @Override
+    public void run() {
+      while (!isReplaced) {
+        try {
+          Job job = consumer.next(this);
+          if (job == null) {
+            return;
+          }
+          handle(job);
+        } catch (InterruptedException stray) {
+          // It was meant for a handler that has ended, for example by a timer of the application.
+        } catch (RuntimeException | Error cause) {
+          consumer.stopBecauseOf(cause);
+        }
+      }
     }
   }
 }

@@ -7,21 +7,25 @@ import java.util.concurrent.Callable;
 /** The credentials of a client, and the CA that it trusts. Immutable. */
 public final class Access {
   /** No credentials, and the public CAs. */
-  public static final Access ANONYMOUS = new Access(null, null, null);
+  public static final Access ANONYMOUS = new Access(null, null, null, null, null);
 
   final String key;
   final Callable<String> token;
   final Path caFile;
+  final Path certFile;
+  final Path keyFile;
 
-  private Access(String key, Callable<String> token, Path caFile) {
+  private Access(String key, Callable<String> token, Path caFile, Path certFile, Path keyFile) {
     this.key = key;
     this.token = token;
     this.caFile = caFile;
+    this.certFile = certFile;
+    this.keyFile = keyFile;
   }
 
   /** Authenticates with a key, or with a token that is not renewed. Null means no credentials. */
   public static Access key(String key) {
-    return new Access(key == null ? null : checked(key), null, null);
+    return new Access(key == null ? null : checked(key), null, null, null, null);
   }
 
   /**
@@ -29,12 +33,25 @@ public final class Access {
    * expire, and after {@code token-expired}. It treats an exception like an unreachable broker. Give the function a timeout.
    */
   public static Access token(Callable<String> token) {
-    return new Access(null, Objects.requireNonNull(token), null);
+    return new Access(null, Objects.requireNonNull(token), null, null, null);
   }
 
   /** Trusts the certificate of a private CA (PEM) instead of the public CAs. */
   public Access withCaFile(Path caFile) {
-    return new Access(key, token, caFile);
+    return new Access(key, token, caFile, certFile, keyFile);
+  }
+
+  /**
+   * Presents a client certificate, as in {@code Access.ANONYMOUS.withCertificate(certFile, keyFile)}.
+   *
+   * @param certFile the certificate, followed by its intermediate CAs (PEM)
+   * @param keyFile its private key (PEM, unencrypted PKCS #8)
+   */
+  public Access withCertificate(Path certFile, Path keyFile) {
+    if (certFile == null || keyFile == null) {
+      throw new IllegalArgumentException("A client certificate needs both its file and the file of its private key.");
+    }
+    return new Access(key, token, caFile, certFile, keyFile);
   }
 
   static String checked(String credential) {

@@ -1,18 +1,7 @@
 package dev.synod.client;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.concurrent.Callable;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import okhttp3.Interceptor;
 import okhttp3.OkHttpClient;
 import okhttp3.Request;
@@ -35,11 +24,14 @@ final class Credentials implements Interceptor {
   static OkHttpClient secure(OkHttpClient given, Access access) {
     OkHttpClient.Builder secured = given.newBuilder();
     if (access.key != null || access.token != null) {
-      // A redirect could lead to plain HTTP, or to a host that is not a broker.
-      secured.followRedirects(false).addInterceptor(new Credentials(access));
+      secured.addInterceptor(new Credentials(access));
     }
-    if (access.caFile != null) {
-      trust(secured, access.caFile);
+    if (access.key != null || access.token != null || access.certFile != null) {
+      // A redirect could lead to plain HTTP, or to a host that is not a broker.
+      secured.followRedirects(false);
+    }
+    if (access.caFile != null || access.certFile != null) {
+      Tls.configure(secured, given.x509TrustManager(), access);
     }
     return secured.build();
   }
@@ -107,26 +99,5 @@ final class Credentials implements Interceptor {
   private static boolean isExpired(Response response) throws IOException {
     return response.code() == 401
         && SynodProblem.of(401, response.peekBody(PROBLEM_BYTES_MAX).string(), "").code().equals("token-expired");
-  }
-
-  private static void trust(OkHttpClient.Builder client, Path caFile) {
-    try (InputStream file = Files.newInputStream(caFile)) {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(file)) {
-        store.setCertificateEntry("ca-" + store.size(), each);
-      }
-      if (store.size() == 0) {
-        throw new IllegalArgumentException(caFile + " holds no certificate in PEM format.");
-      }
-      TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(store);
-      TrustManager[] managers = factory.getTrustManagers();
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, managers, null);
-      client.sslSocketFactory(context.getSocketFactory(), (X509TrustManager) managers[0]);
-    } catch (IOException | GeneralSecurityException cause) {
-      throw new IllegalArgumentException("The CA file " + caFile + " cannot be read: " + cause, cause);
-    }
   }
 }

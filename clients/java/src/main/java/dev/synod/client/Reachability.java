@@ -13,7 +13,6 @@ import okhttp3.HttpUrl;
 
 /** Warns when no broker can be reached. A failover stays quiet, because the next broker answers. */
 final class Reachability {
-  static final System.Logger LOG = System.getLogger("dev.synod.client");
   private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
 
   /** With backoff, trying more brokers than this would delay the first warning beyond two seconds. */
@@ -45,7 +44,7 @@ final class Reachability {
     failures.put(broker, reason);
     if (failures.size() >= threshold && System.nanoTime() - quietUntil >= 0) {
       quietUntil = System.nanoTime() + WARNING_INTERVAL_NS;
-      LOG.log(System.Logger.Level.WARNING, "Cannot reach Synod, still trying. " + String.join(" ", failures.values()));
+      Log.warn("Cannot reach Synod, still trying. " + String.join(" ", failures.values()), null);
     }
   }
 

@@ -224,7 +224,7 @@ final class Session extends WebSocketListener {
   }
 
   private static void warnOfRenewal(Exception reason) {
-    Reachability.LOG.log(System.Logger.Level.WARNING, "The token of a session was not renewed. " + reason.getMessage());
+    Log.warn("The token of a session was not renewed. " + reason.getMessage(), null);
   }
 
   private SynodProblem problemOf(Response response) {

@@ -3,12 +3,15 @@ package dev.synod.client;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.synod.client.ConsumerMode.Intake;
 import dev.synod.client.generated.ApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.OffsetDateTime;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
@@ -233,23 +236,63 @@ public final class SynodClient implements AutoCloseable {
    * Yields this process's share of a group's records, each at least once. Extends leases and reconnects until it is closed. The loop
    * throws SynodProblem if the topic or the group was deleted, the mode differs, or another process has taken the member's name.
    */
-  public GroupSubscription consume(String topic, Group group) {
-    if (group.concurrency() > 1) {
-      throw new IllegalArgumentException("A loop has one thread. Use work for a higher concurrency.");
-    }
-    return new GroupSubscription(join(topic, group));
+  public GroupSubscription<GroupRecord> consume(String topic, Group group) {
+    checkOneThread(group);
+    return new GroupSubscription<>(join(topic, group, Intake.singly(group)), Job::first);
+  }
+
+  /**
+   * Like {@code consume}, but yields {@linkplain Group#withBatches batches}. In ordered mode, a batch has consecutive records of one
+   * partition. The records without an outcome of their own are done when the loop asks for the next batch.
+   */
+  public GroupSubscription<List<GroupRecord>> consumeBatches(String topic, Group group) {
+    checkOneThread(group);
+    checkAutomaticAcks(group);
+    return new GroupSubscription<>(join(topic, group, Intake.inBatches(group)), job -> job.records);
   }
 
   /** Like {@code consume}, but returns at once, and calls the handler in as many threads as the group's concurrency. */
-  public Worker work(String topic, Group group, Worker.Handler handler) {
-    if (group.manualAcks()) {
-      throw new IllegalArgumentException("A worker acknowledges a record when its handler returns. Use consume for manual acks.");
-    }
-    return new Worker(join(topic, group), handler);
+  public Worker work(String topic, Group group, Worker.Handler<GroupRecord> handler) {
+    checkAutomaticAcks(group);
+    Objects.requireNonNull(handler, "A worker needs a handler.");
+    return new Worker(join(topic, group, Intake.singly(group)), job -> handler.handle(job.first()));
   }
 
-  private GroupConsumer join(String topic, Group group) {
-    return GroupConsumer.start(brokers, connections, topic, group, () -> System.nanoTime() / 1_000_000);
+  /** Like {@code work}, for {@linkplain Group#withBatches batches}. */
+  public Worker workBatch(String topic, Group group, Worker.Handler<List<GroupRecord>> handler) {
+    checkAutomaticAcks(group);
+    Objects.requireNonNull(handler, "A worker needs a handler.");
+    return new Worker(join(topic, group, Intake.inBatches(group)), job -> handler.handle(job.records));
+  }
+
+  /**
+   * Creates a short-lived token from the client's key, for a browser or an end user. Each argument may be null.
+   *
+   * @param grants a subset of the key's grants, such as {@code read:orders}; by default all of them
+   * @param subject names the token's user in the audit log
+   * @param lifetime by default one hour
+   */
+  public AccessToken createToken(List<String> grants, String subject, Duration lifetime) {
+    JsonObject spec = Frames.object("grants", grants, "subject", subject, "expiresInMs", lifetime == null ? null : lifetime.toMillis());
+    RequestBody body = RequestBody.create(spec.toString().getBytes(StandardCharsets.UTF_8), JSON);
+    JsonObject created = json(new Request.Builder().url(PLACEHOLDER + "/v1/tokens").post(body));
+    return new AccessToken(created.get("token").getAsString(), OffsetDateTime.parse(created.get("expiresAt").getAsString()));
+  }
+
+  private GroupConsumer join(String topic, Group group, Intake intake) {
+    return GroupConsumer.start(brokers, connections, topic, group, intake, () -> System.nanoTime() / 1_000_000);
+  }
+
+  private static void checkOneThread(Group group) {
+    if (group.concurrency() > 1) {
+      throw new IllegalArgumentException("A loop has one thread. Use work or workBatch for a higher concurrency.");
+    }
+  }
+
+  private static void checkAutomaticAcks(Group group) {
+    if (group.manualAcks()) {
+      throw new IllegalArgumentException("Workers and batches acknowledge their records by themselves. Use consume for manual acks.");
+    }
   }
 
   private static List<Receipt> store(
