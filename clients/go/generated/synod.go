@@ -295,22 +295,25 @@ func (e FailedProbeOutcome) Valid() bool {
 
 // Defines values for FetchedWhy.
 const (
-	NoRecords      FetchedWhy = "no-records"
-	OpenFull       FetchedWhy = "open-full"
-	OwnedByMembers FetchedWhy = "owned-by-members"
-	Paused         FetchedWhy = "paused"
+	FetchedWhyLimited        FetchedWhy = "limited"
+	FetchedWhyNoRecords      FetchedWhy = "no-records"
+	FetchedWhyOpenFull       FetchedWhy = "open-full"
+	FetchedWhyOwnedByMembers FetchedWhy = "owned-by-members"
+	FetchedWhyPaused         FetchedWhy = "paused"
 )
 
 // Valid indicates whether the value is a known member of the FetchedWhy enum.
 func (e FetchedWhy) Valid() bool {
 	switch e {
-	case NoRecords:
+	case FetchedWhyLimited:
 		return true
-	case OpenFull:
+	case FetchedWhyNoRecords:
 		return true
-	case OwnedByMembers:
+	case FetchedWhyOpenFull:
 		return true
-	case Paused:
+	case FetchedWhyOwnedByMembers:
+		return true
+	case FetchedWhyPaused:
 		return true
 	default:
 		return false
@@ -419,6 +422,87 @@ func (e GroupSummaryBlockedBy) Valid() bool {
 	case GroupSummaryBlockedByShard:
 		return true
 	case GroupSummaryBlockedByWaiting:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GroupVerdictLevel.
+const (
+	GroupVerdictLevelOk      GroupVerdictLevel = "ok"
+	GroupVerdictLevelProblem GroupVerdictLevel = "problem"
+	GroupVerdictLevelWarning GroupVerdictLevel = "warning"
+)
+
+// Valid indicates whether the value is a known member of the GroupVerdictLevel enum.
+func (e GroupVerdictLevel) Valid() bool {
+	switch e {
+	case GroupVerdictLevelOk:
+		return true
+	case GroupVerdictLevelProblem:
+		return true
+	case GroupVerdictLevelWarning:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GroupVerdictState.
+const (
+	GroupVerdictStateBehind        GroupVerdictState = "behind"
+	GroupVerdictStateBlocked       GroupVerdictState = "blocked"
+	GroupVerdictStateCatchingUp    GroupVerdictState = "catching-up"
+	GroupVerdictStateFailing       GroupVerdictState = "failing"
+	GroupVerdictStateFallingBehind GroupVerdictState = "falling-behind"
+	GroupVerdictStateLimited       GroupVerdictState = "limited"
+	GroupVerdictStateLongRunning   GroupVerdictState = "long-running"
+	GroupVerdictStateNoWorkers     GroupVerdictState = "no-workers"
+	GroupVerdictStateParked        GroupVerdictState = "parked"
+	GroupVerdictStatePaused        GroupVerdictState = "paused"
+	GroupVerdictStateRetrying      GroupVerdictState = "retrying"
+	GroupVerdictStateStalled       GroupVerdictState = "stalled"
+	GroupVerdictStateStuck         GroupVerdictState = "stuck"
+	GroupVerdictStateUnknown       GroupVerdictState = "unknown"
+	GroupVerdictStateUpToDate      GroupVerdictState = "up-to-date"
+	GroupVerdictStateWorking       GroupVerdictState = "working"
+)
+
+// Valid indicates whether the value is a known member of the GroupVerdictState enum.
+func (e GroupVerdictState) Valid() bool {
+	switch e {
+	case GroupVerdictStateBehind:
+		return true
+	case GroupVerdictStateBlocked:
+		return true
+	case GroupVerdictStateCatchingUp:
+		return true
+	case GroupVerdictStateFailing:
+		return true
+	case GroupVerdictStateFallingBehind:
+		return true
+	case GroupVerdictStateLimited:
+		return true
+	case GroupVerdictStateLongRunning:
+		return true
+	case GroupVerdictStateNoWorkers:
+		return true
+	case GroupVerdictStateParked:
+		return true
+	case GroupVerdictStatePaused:
+		return true
+	case GroupVerdictStateRetrying:
+		return true
+	case GroupVerdictStateStalled:
+		return true
+	case GroupVerdictStateStuck:
+		return true
+	case GroupVerdictStateUnknown:
+		return true
+	case GroupVerdictStateUpToDate:
+		return true
+	case GroupVerdictStateWorking:
 		return true
 	default:
 		return false
@@ -635,6 +719,51 @@ func (e ProblemSideEffects) Valid() bool {
 	case ProblemSideEffectsNone:
 		return true
 	case ProblemSideEffectsPossible:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RecordActionAction.
+const (
+	RecordActionActionDismiss RecordActionAction = "dismiss"
+	RecordActionActionPark    RecordActionAction = "park"
+	RecordActionActionReplay  RecordActionAction = "replay"
+	RecordActionActionRetry   RecordActionAction = "retry"
+)
+
+// Valid indicates whether the value is a known member of the RecordActionAction enum.
+func (e RecordActionAction) Valid() bool {
+	switch e {
+	case RecordActionActionDismiss:
+		return true
+	case RecordActionActionPark:
+		return true
+	case RecordActionActionReplay:
+		return true
+	case RecordActionActionRetry:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RecordActionState.
+const (
+	RecordActionStateLeased  RecordActionState = "leased"
+	RecordActionStateParked  RecordActionState = "parked"
+	RecordActionStateWaiting RecordActionState = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the RecordActionState enum.
+func (e RecordActionState) Valid() bool {
+	switch e {
+	case RecordActionStateLeased:
+		return true
+	case RecordActionStateParked:
+		return true
+	case RecordActionStateWaiting:
 		return true
 	default:
 		return false
@@ -904,16 +1033,16 @@ func (e TopicConfigChangePartitioner) Valid() bool {
 
 // Defines values for UnparkAll.
 const (
-	Dismiss UnparkAll = "dismiss"
-	Replay  UnparkAll = "replay"
+	UnparkAllDismiss UnparkAll = "dismiss"
+	UnparkAllReplay  UnparkAll = "replay"
 )
 
 // Valid indicates whether the value is a known member of the UnparkAll enum.
 func (e UnparkAll) Valid() bool {
 	switch e {
-	case Dismiss:
+	case UnparkAllDismiss:
 		return true
-	case Replay:
+	case UnparkAllReplay:
 		return true
 	default:
 		return false
@@ -932,6 +1061,24 @@ func (e RemoveBrokerParamsForce) Valid() bool {
 	case RemoveBrokerParamsForceFalse:
 		return true
 	case RemoveBrokerParamsForceTrue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListGroupsParamsSort.
+const (
+	ListGroupsParamsSortName  ListGroupsParamsSort = "name"
+	ListGroupsParamsSortState ListGroupsParamsSort = "state"
+)
+
+// Valid indicates whether the value is a known member of the ListGroupsParamsSort enum.
+func (e ListGroupsParamsSort) Valid() bool {
+	switch e {
+	case ListGroupsParamsSortName:
+		return true
+	case ListGroupsParamsSortState:
 		return true
 	default:
 		return false
@@ -958,22 +1105,22 @@ func (e GetRatesParamsBy) Valid() bool {
 
 // Defines values for ListTopicsParamsSort.
 const (
-	Activity ListTopicsParamsSort = "activity"
-	Name     ListTopicsParamsSort = "name"
-	Records  ListTopicsParamsSort = "records"
-	Size     ListTopicsParamsSort = "size"
+	ListTopicsParamsSortActivity ListTopicsParamsSort = "activity"
+	ListTopicsParamsSortName     ListTopicsParamsSort = "name"
+	ListTopicsParamsSortRecords  ListTopicsParamsSort = "records"
+	ListTopicsParamsSortSize     ListTopicsParamsSort = "size"
 )
 
 // Valid indicates whether the value is a known member of the ListTopicsParamsSort enum.
 func (e ListTopicsParamsSort) Valid() bool {
 	switch e {
-	case Activity:
+	case ListTopicsParamsSortActivity:
 		return true
-	case Name:
+	case ListTopicsParamsSortName:
 		return true
-	case Records:
+	case ListTopicsParamsSortRecords:
 		return true
-	case Size:
+	case ListTopicsParamsSortSize:
 		return true
 	default:
 		return false
@@ -1091,6 +1238,45 @@ func (e FollowEventsParamsRedirect) Valid() bool {
 	}
 }
 
+// Defines values for ListTopicGroupsParamsSort.
+const (
+	ListTopicGroupsParamsSortName  ListTopicGroupsParamsSort = "name"
+	ListTopicGroupsParamsSortState ListTopicGroupsParamsSort = "state"
+)
+
+// Valid indicates whether the value is a known member of the ListTopicGroupsParamsSort enum.
+func (e ListTopicGroupsParamsSort) Valid() bool {
+	switch e {
+	case ListTopicGroupsParamsSortName:
+		return true
+	case ListTopicGroupsParamsSortState:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListGroupErrorsParamsState.
+const (
+	ListGroupErrorsParamsStateLeased  ListGroupErrorsParamsState = "leased"
+	ListGroupErrorsParamsStateParked  ListGroupErrorsParamsState = "parked"
+	ListGroupErrorsParamsStateWaiting ListGroupErrorsParamsState = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the ListGroupErrorsParamsState enum.
+func (e ListGroupErrorsParamsState) Valid() bool {
+	switch e {
+	case ListGroupErrorsParamsStateLeased:
+		return true
+	case ListGroupErrorsParamsStateParked:
+		return true
+	case ListGroupErrorsParamsStateWaiting:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for FetchRecordsParamsMode.
 const (
 	FetchRecordsParamsModeOrdered FetchRecordsParamsMode = "ordered"
@@ -1121,6 +1307,27 @@ func (e FetchNextParamsMode) Valid() bool {
 	case FetchNextParamsModeOrdered:
 		return true
 	case FetchNextParamsModeQueue:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListGroupRecordsParamsState.
+const (
+	ListGroupRecordsParamsStateLeased  ListGroupRecordsParamsState = "leased"
+	ListGroupRecordsParamsStateParked  ListGroupRecordsParamsState = "parked"
+	ListGroupRecordsParamsStateWaiting ListGroupRecordsParamsState = "waiting"
+)
+
+// Valid indicates whether the value is a known member of the ListGroupRecordsParamsState enum.
+func (e ListGroupRecordsParamsState) Valid() bool {
+	switch e {
+	case ListGroupRecordsParamsStateLeased:
+		return true
+	case ListGroupRecordsParamsStateParked:
+		return true
+	case ListGroupRecordsParamsStateWaiting:
 		return true
 	default:
 		return false
@@ -1654,8 +1861,17 @@ type Cluster struct {
 	// Id The cluster’s id.
 	Id string `json:"id"`
 
+	// Name Its name for people. Until one is set, it is made from the id.
+	Name string `json:"name"`
+
 	// Version The version of the responding broker.
 	Version string `json:"version"`
+}
+
+// ClusterChange defines model for ClusterChange.
+type ClusterChange struct {
+	// Name The new name.
+	Name string `json:"name"`
 }
 
 // ClusterHealth defines model for ClusterHealth.
@@ -1719,11 +1935,14 @@ type Fetched struct {
 	Lost    *[]string      `json:"lost,omitempty"`
 	Records []LeasedRecord `json:"records"`
 
-	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+	// TopicId Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+	TopicId string `json:"topicId"`
+
+	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
 	Why *FetchedWhy `json:"why,omitempty"`
 }
 
-// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back.
 type FetchedWhy string
 
 // GroupChange defines model for GroupChange.
@@ -1740,6 +1959,9 @@ type GroupConfig struct {
 	// AttemptsMax How often a record is tried before it is parked. null: no limit.
 	AttemptsMax *int64 `json:"attemptsMax"`
 
+	// ConcurrencyMax The most records of a queue that all workers together hold at a time. null: no limit.
+	ConcurrencyMax *int64 `json:"concurrencyMax"`
+
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic"`
 
@@ -1752,8 +1974,17 @@ type GroupConfig struct {
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order GroupConfigOrder `json:"order"`
 
-	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
+	RatePerSecond *int64 `json:"ratePerSecond"`
+
+	// RetryMaxMs The delay at which `retryMs` stops doubling.
+	RetryMaxMs int64 `json:"retryMaxMs"`
+
+	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs int64 `json:"retryMs"`
+
+	// TimeoutMs How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+	TimeoutMs *int64 `json:"timeoutMs"`
 }
 
 // GroupConfigOrder `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
@@ -1763,6 +1994,9 @@ type GroupConfigOrder string
 type GroupConfigChange struct {
 	// AttemptsMax How often a record is tried before it is parked. null: no limit.
 	AttemptsMax *int64 `json:"attemptsMax,omitempty"`
+
+	// ConcurrencyMax The most records of a queue that all workers together hold at a time. null: no limit.
+	ConcurrencyMax *int64 `json:"concurrencyMax,omitempty"`
 
 	// DeadLetterTopic The topic to which parked records are copied before they are dismissed. null: they stay parked.
 	DeadLetterTopic *string `json:"deadLetterTopic,omitempty"`
@@ -1776,12 +2010,44 @@ type GroupConfigChange struct {
 	// Order `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 	Order *GroupConfigChangeOrder `json:"order,omitempty"`
 
-	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+	// RatePerSecond The most attempts per second that all workers of a queue together begin. null: no limit.
+	RatePerSecond *int64 `json:"ratePerSecond,omitempty"`
+
+	// RetryMaxMs The delay at which `retryMs` stops doubling.
+	RetryMaxMs *int64 `json:"retryMaxMs,omitempty"`
+
+	// RetryMs The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
 	RetryMs *int64 `json:"retryMs,omitempty"`
+
+	// TimeoutMs How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+	TimeoutMs *int64 `json:"timeoutMs,omitempty"`
 }
 
 // GroupConfigChangeOrder `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
 type GroupConfigChangeOrder string
+
+// GroupError defines model for GroupError.
+type GroupError struct {
+	// Count The records with this error.
+	Count int64 `json:"count"`
+
+	// Error The reason, with `*` in place of its ids and numbers.
+	Error string `json:"error"`
+
+	// Reason The reason of one of them.
+	Reason *string `json:"reason,omitempty"`
+
+	// Varies `false` if all have exactly this reason.
+	Varies bool `json:"varies"`
+}
+
+// GroupErrorList defines model for GroupErrorList.
+type GroupErrorList struct {
+	Items []GroupError `json:"items"`
+
+	// Total All records in this state, including those whose error is too rare to be listed.
+	Total int64 `json:"total"`
+}
 
 // GroupInfo defines model for GroupInfo.
 type GroupInfo struct {
@@ -1833,6 +2099,9 @@ type GroupList struct {
 
 	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
 	NextPageToken *string `json:"nextPageToken,omitempty"`
+
+	// Totals Of all pages. Present with `sort=state`.
+	Totals *GroupTotals `json:"totals,omitempty"`
 }
 
 // GroupMember defines model for GroupMember.
@@ -1843,7 +2112,7 @@ type GroupMember struct {
 	// Leased Records that the member had received but not acknowledged, `heardMs` ago.
 	Leased int64 `json:"leased"`
 
-	// Member The name of a member of an ordered group.
+	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
 	Member string `json:"member"`
 
 	// Partitions Empty for a standby member.
@@ -1873,7 +2142,7 @@ type GroupPartition struct {
 	// Owner The member that owns the partition.
 	Owner *string `json:"owner,omitempty"`
 
-	// Parked Records that have used up their attempts.
+	// Parked Records that have used up their attempts, or that were parked on purpose.
 	Parked int64 `json:"parked"`
 
 	// Partition The partition number, starting at 0.
@@ -1975,6 +2244,12 @@ type GroupStatus struct {
 	// LagMs The age of the oldest record that counts as lag, or 0.
 	LagMs int64 `json:"lagMs"`
 
+	// Leased Records that are running. Of a member, only the first in each partition counts.
+	Leased int64 `json:"leased"`
+
+	// LongestRunning Omitted for members, which report only positions.
+	LongestRunning *RunningRecord `json:"longestRunning,omitempty"`
+
 	// Lost Records that were trimmed before they were acknowledged.
 	Lost    int64         `json:"lost"`
 	Members []GroupMember `json:"members"`
@@ -1988,7 +2263,7 @@ type GroupStatus struct {
 	// Open Records that count towards `openMax`: leased, waiting or parked.
 	Open int64 `json:"open"`
 
-	// Parked Records that have used up their attempts.
+	// Parked Records that have used up their attempts, or that were parked on purpose.
 	Parked     int64            `json:"parked"`
 	Partitions []GroupPartition `json:"partitions"`
 
@@ -2008,7 +2283,11 @@ type GroupStatus struct {
 	UnknownPartitions int64 `json:"unknownPartitions"`
 
 	// UsedAt When the group was last used.
-	UsedAt time.Time `json:"usedAt"`
+	UsedAt  time.Time    `json:"usedAt"`
+	Verdict GroupVerdict `json:"verdict"`
+
+	// Waiting Records that wait for a retry, or for an earlier record with the same key.
+	Waiting int64 `json:"waiting"`
 }
 
 // GroupStatusBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
@@ -2028,6 +2307,12 @@ type GroupSummary struct {
 	// LagMs The age of the oldest record that counts as lag, or 0.
 	LagMs int64 `json:"lagMs"`
 
+	// Leased Records that are running. Of a member, only the first in each partition counts.
+	Leased int64 `json:"leased"`
+
+	// LongestRunning Omitted for members, which report only positions.
+	LongestRunning *RunningRecord `json:"longestRunning,omitempty"`
+
 	// Members The members of an ordered group. HTTP workers and queue workers are not members.
 	Members int64 `json:"members"`
 
@@ -2037,7 +2322,7 @@ type GroupSummary struct {
 	// Name The name of a consumer group.
 	Name string `json:"name"`
 
-	// Parked Records that have used up their attempts.
+	// Parked Records that have used up their attempts, or that were parked on purpose.
 	Parked int64 `json:"parked"`
 
 	// Paused A paused group delivers no records. Workers can still settle the ones they have.
@@ -2056,11 +2341,45 @@ type GroupSummary struct {
 	UnknownPartitions int64 `json:"unknownPartitions"`
 
 	// UsedAt When the group was last used.
-	UsedAt time.Time `json:"usedAt"`
+	UsedAt  time.Time    `json:"usedAt"`
+	Verdict GroupVerdict `json:"verdict"`
+
+	// Waiting Records that wait for a retry, or for an earlier record with the same key.
+	Waiting int64 `json:"waiting"`
 }
 
 // GroupSummaryBlockedBy Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
 type GroupSummaryBlockedBy string
+
+// GroupTotals Of all pages. Present with `sort=state`.
+type GroupTotals struct {
+	// Groups The number of groups.
+	Groups int64 `json:"groups"`
+
+	// Problems Those whose verdict has the level `problem`.
+	Problems int64 `json:"problems"`
+
+	// Warnings Those whose verdict has the level `warning`.
+	Warnings int64 `json:"warnings"`
+}
+
+// GroupVerdict defines model for GroupVerdict.
+type GroupVerdict struct {
+	// Level Whether someone should look, or must act.
+	Level GroupVerdictLevel `json:"level"`
+
+	// Message What is going on, and what to do. The wording may change.
+	Message string `json:"message"`
+
+	// State The manual explains each state. Later versions may add others.
+	State GroupVerdictState `json:"state"`
+}
+
+// GroupVerdictLevel Whether someone should look, or must act.
+type GroupVerdictLevel string
+
+// GroupVerdictState The manual explains each state. Later versions may add others.
+type GroupVerdictState string
 
 // Health defines model for Health.
 type Health struct {
@@ -2595,63 +2914,6 @@ type Page struct {
 	UpToDate bool `json:"upToDate"`
 }
 
-// ParkedRecord defines model for ParkedRecord.
-type ParkedRecord struct {
-	// Attempts How often the record was tried.
-	Attempts int64 `json:"attempts"`
-
-	// Base64 The value, if it is binary.
-	Base64 *string `json:"base64,omitempty"`
-
-	// ContentType The content type that the producer sent.
-	ContentType *string `json:"contentType,omitempty"`
-
-	// Headers Names keep their case.
-	Headers *map[string]string `json:"headers,omitempty"`
-
-	// HeadersBase64 The headers whose values are not UTF-8, in base64.
-	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
-	Key           *string            `json:"key,omitempty"`
-
-	// KeyBase64 Replaces `key` if the key is not UTF-8.
-	KeyBase64 *string `json:"keyBase64,omitempty"`
-
-	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
-	Offset int64 `json:"offset"`
-
-	// ParkedAt When the record was parked.
-	ParkedAt time.Time `json:"parkedAt"`
-
-	// Partition The partition number, starting at 0.
-	Partition int64 `json:"partition"`
-
-	// Reason Why the last attempt failed.
-	Reason *string `json:"reason,omitempty"`
-
-	// Text The value, if it is text.
-	Text *string `json:"text,omitempty"`
-
-	// Timestamp The producer’s timestamp, or else the time of the append.
-	Timestamp *time.Time `json:"timestamp,omitempty"`
-
-	// Topic The name of a topic.
-	Topic string `json:"topic"`
-
-	// Trimmed The topic no longer has the record, so its timestamp and content are omitted.
-	Trimmed *bool `json:"trimmed,omitempty"`
-
-	// Value The value, if it was produced as JSON.
-	Value interface{} `json:"value,omitempty"`
-}
-
-// ParkedRecordList defines model for ParkedRecordList.
-type ParkedRecordList struct {
-	Items []ParkedRecord `json:"items"`
-
-	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
-	NextPageToken *string `json:"nextPageToken,omitempty"`
-}
-
 // Partition defines model for Partition.
 type Partition struct {
 	// HighWatermark The first offset that is not yet readable.
@@ -2894,6 +3156,27 @@ type Record struct {
 	Value interface{} `json:"value,omitempty"`
 }
 
+// RecordAction defines model for RecordAction.
+type RecordAction struct {
+	// Action `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+	Action RecordActionAction `json:"action"`
+
+	// Error Only records whose last failure had this reason, or one that differs only in ids and numbers.
+	Error *string `json:"error,omitempty"`
+
+	// Records The records to change.
+	Records *[]string `json:"records,omitempty"`
+
+	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	State *RecordActionState `json:"state,omitempty"`
+}
+
+// RecordActionAction `retry` makes waiting records due now. `park` sets waiting or leased records aside. `replay` delivers parked records again, starting at attempt 1. `dismiss` treats parked records as done.
+type RecordActionAction string
+
+// RecordActionState `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+type RecordActionState string
+
 // RecordInput Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
 type RecordInput struct {
 	// Base64 Instead of `value`: any bytes, in base64.
@@ -2925,6 +3208,12 @@ type RecordInput struct {
 
 	// Value Any JSON; kept byte for byte.
 	Value interface{} `json:"value,omitempty"`
+}
+
+// RecordsChanged defines model for RecordsChanged.
+type RecordsChanged struct {
+	// Changed The records that the action applied to.
+	Changed int64 `json:"changed"`
 }
 
 // Recovery defines model for Recovery.
@@ -3055,6 +3344,18 @@ type RuleOutcome struct {
 // RuleOutcomeKind Whether it matched, or why not.
 type RuleOutcomeKind string
 
+// RunningRecord Omitted for members, which report only positions.
+type RunningRecord struct {
+	// Holder The name of its worker, if that gave one.
+	Holder *string `json:"holder,omitempty"`
+
+	// Record A record, as partition@offset.
+	Record string `json:"record"`
+
+	// RunningMs The time since the record was leased.
+	RunningMs int64 `json:"runningMs"`
+}
+
 // Settled defines model for Settled.
 type Settled struct {
 	// LeaseMs The new lease, if it was extended.
@@ -3069,6 +3370,9 @@ type Settled struct {
 
 // Settlement defines model for Settlement.
 type Settlement struct {
+	// DelayMs How long released records wait. Default: 1000.
+	DelayMs *int64 `json:"delayMs,omitempty"`
+
 	// Delivery An opaque token for records that were leased together. At most 200 characters.
 	Delivery string `json:"delivery"`
 
@@ -3081,7 +3385,7 @@ type Settlement struct {
 	// Failed Records to try again, or to park after their last attempt.
 	Failed *[]SettlementFailure `json:"failed,omitempty"`
 
-	// Released Records whose work never began. This does not count as an attempt.
+	// Released Records to deliver again after `delayMs`. This does not count as an attempt.
 	Released *[]string `json:"released,omitempty"`
 
 	// Rest The outcome of all records that neither this nor an earlier request names.
@@ -3096,7 +3400,10 @@ type SettlementFailure struct {
 	// DelayMs The time until the next attempt. Default: the group’s backoff.
 	DelayMs *int64 `json:"delayMs,omitempty"`
 
-	// Reason Shown if the record is parked. The broker keeps the first 200 bytes.
+	// Park Another attempt cannot help: park the record at once.
+	Park *bool `json:"park,omitempty"`
+
+	// Reason Shown to operators. The broker keeps the first 200 bytes.
 	Reason *string `json:"reason,omitempty"`
 
 	// Record A record, as partition@offset.
@@ -3457,6 +3764,78 @@ type Trimmed struct {
 	Topic string `json:"topic"`
 }
 
+// UnfinishedRecord defines model for UnfinishedRecord.
+type UnfinishedRecord struct {
+	// Attempts How often the record was tried.
+	Attempts int64 `json:"attempts"`
+
+	// Base64 The value, if it is binary.
+	Base64 *string `json:"base64,omitempty"`
+
+	// ContentType The content type that the producer sent.
+	ContentType *string `json:"contentType,omitempty"`
+
+	// Headers Names keep their case.
+	Headers *map[string]string `json:"headers,omitempty"`
+
+	// HeadersBase64 The headers whose values are not UTF-8, in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// Hidden The caller may not read the topic, so the timestamp and content are omitted.
+	Hidden *bool `json:"hidden,omitempty"`
+
+	// Holder Leased: the name of the worker, if it gave one.
+	Holder *string `json:"holder,omitempty"`
+	Key    *string `json:"key,omitempty"`
+
+	// KeyBase64 Replaces `key` if the key is not UTF-8.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// LeasedAt Leased: since when. Omitted for members, which report only positions.
+	LeasedAt *time.Time `json:"leasedAt,omitempty"`
+
+	// NextAttemptAt Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+	NextAttemptAt *time.Time `json:"nextAttemptAt,omitempty"`
+
+	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
+	Offset int64 `json:"offset"`
+
+	// ParkedAt Parked: since when.
+	ParkedAt *time.Time `json:"parkedAt,omitempty"`
+
+	// Partition The partition number, starting at 0.
+	Partition int64 `json:"partition"`
+
+	// Reason Why the last attempt failed.
+	Reason *string `json:"reason,omitempty"`
+
+	// Text The value, if it is text.
+	Text *string `json:"text,omitempty"`
+
+	// Timestamp The producer’s timestamp, or else the time of the append.
+	Timestamp *time.Time `json:"timestamp,omitempty"`
+
+	// Topic The name of a topic.
+	Topic string `json:"topic"`
+
+	// Trimmed The topic no longer has the record, so its timestamp and content are omitted.
+	Trimmed *bool `json:"trimmed,omitempty"`
+
+	// Value The value, if it was produced as JSON.
+	Value interface{} `json:"value,omitempty"`
+}
+
+// UnfinishedRecordList defines model for UnfinishedRecordList.
+type UnfinishedRecordList struct {
+	Items []UnfinishedRecord `json:"items"`
+
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
+	NextPageToken *string `json:"nextPageToken,omitempty"`
+
+	// Total The records on all pages.
+	Total int64 `json:"total"`
+}
+
 // Unpark defines model for Unpark.
 type Unpark struct {
 	// All Instead of the lists: what to do with all parked records.
@@ -3512,7 +3891,13 @@ type ListGroupsParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
+	Sort *ListGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
 }
+
+// ListGroupsParamsSort defines parameters for ListGroups.
+type ListGroupsParamsSort string
 
 // DeleteIssuerParams defines parameters for DeleteIssuer.
 type DeleteIssuerParams struct {
@@ -3692,7 +4077,13 @@ type ListTopicGroupsParams struct {
 
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// Sort `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page.
+	Sort *ListTopicGroupsParamsSort `form:"sort,omitempty" json:"sort,omitempty"`
 }
+
+// ListTopicGroupsParamsSort defines parameters for ListTopicGroups.
+type ListTopicGroupsParamsSort string
 
 // DeleteGroupParams defines parameters for DeleteGroup.
 type DeleteGroupParams struct {
@@ -3706,6 +4097,15 @@ type AlterGroupParams struct {
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
+// ListGroupErrorsParams defines parameters for ListGroupErrors.
+type ListGroupErrorsParams struct {
+	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	State ListGroupErrorsParamsState `form:"state" json:"state"`
+}
+
+// ListGroupErrorsParamsState defines parameters for ListGroupErrors.
+type ListGroupErrorsParamsState string
+
 // FetchRecordsParams defines parameters for FetchRecords.
 type FetchRecordsParams struct {
 	// Done An earlier delivery whose remaining records were processed. May be empty.
@@ -3714,11 +4114,17 @@ type FetchRecordsParams struct {
 	// Failed An earlier delivery whose remaining records failed. May be empty.
 	Failed *string `form:"failed,omitempty" json:"failed,omitempty"`
 
-	// Delay With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff.
+	// Released An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+	Released *string `form:"released,omitempty" json:"released,omitempty"`
+
+	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
 	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
 
-	// Reason Shown if the record is parked. The broker keeps the first 200 bytes.
+	// Reason Shown to operators. The broker keeps the first 200 bytes.
 	Reason *string `form:"reason,omitempty" json:"reason,omitempty"`
+
+	// Park Another attempt cannot help: park the record at once.
+	Park *bool `form:"park,omitempty" json:"park,omitempty"`
 
 	// Wait How long to wait for a record. Default: `20s`. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
@@ -3728,6 +4134,12 @@ type FetchRecordsParams struct {
 
 	// From Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.
 	From *string `form:"from,omitempty" json:"from,omitempty"`
+
+	// Create With `false`, a missing group is an error, and is not created.
+	Create *bool `form:"create,omitempty" json:"create,omitempty"`
+
+	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+	Member *string `form:"member,omitempty" json:"member,omitempty"`
 
 	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
@@ -3750,11 +4162,17 @@ type FetchNextParams struct {
 	// Failed An earlier delivery whose remaining records failed. May be empty.
 	Failed *string `form:"failed,omitempty" json:"failed,omitempty"`
 
-	// Delay With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff.
+	// Released An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+	Released *string `form:"released,omitempty" json:"released,omitempty"`
+
+	// Delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`.
 	Delay *string `form:"delay,omitempty" json:"delay,omitempty"`
 
-	// Reason Shown if the record is parked. The broker keeps the first 200 bytes.
+	// Reason Shown to operators. The broker keeps the first 200 bytes.
 	Reason *string `form:"reason,omitempty" json:"reason,omitempty"`
+
+	// Park Another attempt cannot help: park the record at once.
+	Park *bool `form:"park,omitempty" json:"park,omitempty"`
 
 	// Wait How long to wait for a record. Default: `20s`. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
@@ -3764,6 +4182,12 @@ type FetchNextParams struct {
 
 	// From Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.
 	From *string `form:"from,omitempty" json:"from,omitempty"`
+
+	// Create With `false`, a missing group is an error, and is not created.
+	Create *bool `form:"create,omitempty" json:"create,omitempty"`
+
+	// Member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+	Member *string `form:"member,omitempty" json:"member,omitempty"`
 
 	// IdempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
@@ -3780,6 +4204,24 @@ type ListParkedRecordsParams struct {
 	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
+
+// ListGroupRecordsParams defines parameters for ListGroupRecords.
+type ListGroupRecordsParams struct {
+	// Limit The maximum number of items.
+	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// PageToken The `nextPageToken` of the previous page.
+	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
+
+	// State `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator.
+	State ListGroupRecordsParamsState `form:"state" json:"state"`
+
+	// Error Only records whose last failure had this reason, or one that differs only in ids and numbers.
+	Error *string `form:"error,omitempty" json:"error,omitempty"`
+}
+
+// ListGroupRecordsParamsState defines parameters for ListGroupRecords.
+type ListGroupRecordsParamsState string
 
 // SeekGroupParams defines parameters for SeekGroup.
 type SeekGroupParams struct {
@@ -4033,6 +4475,9 @@ type StreamTopicParamsConsistency string
 // StreamTopicParamsRedirect defines parameters for StreamTopic.
 type StreamTopicParamsRedirect string
 
+// AlterClusterApplicationMergePatchPlusJSONRequestBody defines body for AlterCluster for application/merge-patch+json ContentType.
+type AlterClusterApplicationMergePatchPlusJSONRequestBody = ClusterChange
+
 // RecoverClusterJSONRequestBody defines body for RecoverCluster for application/json ContentType.
 type RecoverClusterJSONRequestBody = RecoveryRequest
 
@@ -4068,6 +4513,9 @@ type CreateGroupJSONRequestBody = GroupSpec
 
 // UnparkRecordsJSONRequestBody defines body for UnparkRecords for application/json ContentType.
 type UnparkRecordsJSONRequestBody = Unpark
+
+// ChangeGroupRecordsJSONRequestBody defines body for ChangeGroupRecords for application/json ContentType.
+type ChangeGroupRecordsJSONRequestBody = RecordAction
 
 // SeekGroupJSONRequestBody defines body for SeekGroup for application/json ContentType.
 type SeekGroupJSONRequestBody = GroupSeek
@@ -4462,6 +4910,24 @@ type ClientInterface interface {
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// AlterClusterWithBody Name the cluster
+	//
+	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+	AlterClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
+	//
+	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type.
+	//
+	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+	AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// FollowCluster Follow what happens in the cluster, as server-sent events
 	//
 	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
@@ -4794,7 +5260,7 @@ type ClientInterface interface {
 
 	// GetGroup Show a consumer group with its lag, members and partitions
 	//
-	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	// `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 	GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -4835,6 +5301,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
 	CreateGroup(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListGroupErrors Count the running, waiting or parked records by their last error
+	//
+	// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
+	ListGroupErrors(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// FetchRecords Settle the previous delivery and lease several records
 	//
 	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
@@ -4863,16 +5336,16 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNext(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListParkedRecords List the records that have used up their attempts
+	// ListParkedRecords List the parked records
 	//
-	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+	// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 	ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// UnparkRecordsWithBody Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4881,12 +5354,37 @@ type ClientInterface interface {
 
 	// UnparkRecords Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
 	UnparkRecords(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListGroupRecords List the records that are running, waiting or parked
+	//
+	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
+	ListGroupRecords(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ChangeGroupRecordsWithBody Retry, park, replay or dismiss records
+	//
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+	ChangeGroupRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ChangeGroupRecords Retry, park, replay or dismiss records
+	//
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+	ChangeGroupRecords(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SeekGroupWithBody Move a consumer group to another position
 	//
@@ -4908,7 +5406,7 @@ type ClientInterface interface {
 
 	// SettleDeliveryWithBody Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+	// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4917,7 +5415,7 @@ type ClientInterface interface {
 
 	// SettleDelivery Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+	// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5278,6 +5776,44 @@ func (c *Client) CheckBrokerStop(ctx context.Context, broker string, reqEditors 
 // Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetClusterRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterClusterWithBody Name the cluster
+//
+// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+func (c *Client) AlterClusterWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterClusterRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
+//
+// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type.
+//
+// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+func (c *Client) AlterClusterWithApplicationMergePatchPlusJSONBody(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -6040,7 +6576,7 @@ func (c *Client) DeleteGroup(ctx context.Context, topic string, group string, pa
 
 // GetGroup Show a consumer group with its lag, members and partitions
 //
-// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+// `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group} (the `GetGroup` operationId).
 func (c *Client) GetGroup(ctx context.Context, topic string, group string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6131,6 +6667,23 @@ func (c *Client) CreateGroup(ctx context.Context, topic string, group string, bo
 	return c.Client.Do(req)
 }
 
+// ListGroupErrors Count the running, waiting or parked records by their last error
+//
+// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
+func (c *Client) ListGroupErrors(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListGroupErrorsRequest(c.Server, topic, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // FetchRecords Settle the previous delivery and lease several records
 //
 // Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
@@ -6199,9 +6752,9 @@ func (c *Client) FetchNext(ctx context.Context, topic string, group string, para
 	return c.Client.Do(req)
 }
 
-// ListParkedRecords List the records that have used up their attempts
+// ListParkedRecords List the parked records
 //
-// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 //
 // Corresponds with GET /v1/topics/{topic}/groups/{group}/parked (the `ListParkedRecords` operationId).
 func (c *Client) ListParkedRecords(ctx context.Context, topic string, group string, params *ListParkedRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -6218,7 +6771,7 @@ func (c *Client) ListParkedRecords(ctx context.Context, topic string, group stri
 
 // UnparkRecordsWithBody Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6237,13 +6790,68 @@ func (c *Client) UnparkRecordsWithBody(ctx context.Context, topic string, group 
 
 // UnparkRecords Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type.
 //
 // Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
 func (c *Client) UnparkRecords(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewUnparkRecordsRequest(c.Server, topic, group, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListGroupRecords List the records that are running, waiting or parked
+//
+// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
+func (c *Client) ListGroupRecords(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListGroupRecordsRequest(c.Server, topic, group, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ChangeGroupRecordsWithBody Retry, park, replay or dismiss records
+//
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+func (c *Client) ChangeGroupRecordsWithBody(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangeGroupRecordsRequestWithBody(c.Server, topic, group, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ChangeGroupRecords Retry, park, replay or dismiss records
+//
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+func (c *Client) ChangeGroupRecords(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangeGroupRecordsRequest(c.Server, topic, group, body)
 	if err != nil {
 		return nil, err
 	}
@@ -6294,7 +6902,7 @@ func (c *Client) SeekGroup(ctx context.Context, topic string, group string, para
 
 // SettleDeliveryWithBody Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -6313,7 +6921,7 @@ func (c *Client) SettleDeliveryWithBody(ctx context.Context, topic string, group
 
 // SettleDelivery Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -7072,6 +7680,46 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody calls the generic AlterCluster builder with application/merge-patch+json body
+func NewAlterClusterRequestWithApplicationMergePatchPlusJSONBody(server string, body AlterClusterApplicationMergePatchPlusJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewAlterClusterRequestWithBody(server, "application/merge-patch+json", bodyReader)
+}
+
+// NewAlterClusterRequestWithBody constructs an http.Request for the AlterCluster method, with any body, and a specified content type
+func NewAlterClusterRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPatch, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewFollowClusterRequest constructs an http.Request for the FollowCluster method
 func NewFollowClusterRequest(server string, params *FollowClusterParams) (*http.Request, error) {
 	var err error
@@ -7356,6 +8004,18 @@ func NewListGroupsRequest(server string, params *ListGroupsParams) (*http.Reques
 		if params.PageToken != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -8843,6 +9503,18 @@ func NewListTopicGroupsRequest(server string, topic string, params *ListTopicGro
 
 		}
 
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -9077,6 +9749,70 @@ func NewCreateGroupRequestWithBody(server string, topic string, group string, co
 	return req, nil
 }
 
+// NewListGroupErrorsRequest constructs an http.Request for the ListGroupErrors method
+func NewListGroupErrorsRequest(server string, topic string, group string, params *ListGroupErrorsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/errors", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "state", params.State, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewFetchRecordsRequest constructs an http.Request for the FetchRecords method
 func NewFetchRecordsRequest(server string, topic string, group string, params *FetchRecordsParams) (*http.Request, error) {
 	var err error
@@ -9143,6 +9879,18 @@ func NewFetchRecordsRequest(server string, topic string, group string, params *F
 
 		}
 
+		if params.Released != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "released", *params.Released, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Delay != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delay", *params.Delay, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -9158,6 +9906,18 @@ func NewFetchRecordsRequest(server string, topic string, group string, params *F
 		if params.Reason != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "reason", *params.Reason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Park != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "park", *params.Park, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -9194,6 +9954,30 @@ func NewFetchRecordsRequest(server string, topic string, group string, params *F
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Create != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "create", *params.Create, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Member != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "member", *params.Member, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -9411,6 +10195,18 @@ func NewFetchNextRequest(server string, topic string, group string, params *Fetc
 
 		}
 
+		if params.Released != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "released", *params.Released, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Delay != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "delay", *params.Delay, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -9426,6 +10222,18 @@ func NewFetchNextRequest(server string, topic string, group string, params *Fetc
 		if params.Reason != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "reason", *params.Reason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Park != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "park", *params.Park, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -9462,6 +10270,30 @@ func NewFetchNextRequest(server string, topic string, group string, params *Fetc
 		if params.From != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Create != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "create", *params.Create, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Member != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "member", *params.Member, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -9615,6 +10447,160 @@ func NewUnparkRecordsRequestWithBody(server string, topic string, group string, 
 	}
 
 	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/parked", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewListGroupRecordsRequest constructs an http.Request for the ListGroupRecords method
+func NewListGroupRecordsRequest(server string, topic string, group string, params *ListGroupRecordsParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/records", pathParam0, pathParam1)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.PageToken != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "pageToken", *params.PageToken, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "state", params.State, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if params.Error != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "error", *params.Error, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewChangeGroupRecordsRequest calls the generic ChangeGroupRecords builder with application/json body
+func NewChangeGroupRecordsRequest(server string, topic string, group string, body ChangeGroupRecordsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewChangeGroupRecordsRequestWithBody(server, topic, group, "application/json", bodyReader)
+}
+
+// NewChangeGroupRecordsRequestWithBody constructs an http.Request for the ChangeGroupRecords method, with any body, and a specified content type
+func NewChangeGroupRecordsRequestWithBody(server string, topic string, group string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "topic", topic, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	var pathParam1 string
+
+	pathParam1, err = runtime.StyleParamWithOptions("simple", false, "group", group, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/topics/%s/groups/%s/records", pathParam0, pathParam1)
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -11344,6 +12330,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
+	// AlterClusterWithBodyWithResponse Name the cluster
+	//
+	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+	AlterClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error)
+
+	// AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
+	//
+	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	//
+	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+	AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error)
+
 	// FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
 	//
 	// Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
@@ -11724,7 +12728,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetGroupWithResponse Show a consumer group with its lag, members and partitions
 	//
-	// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	// `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -11767,6 +12771,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /v1/topics/{topic}/groups/{group} (the `CreateGroup` operationId).
 	CreateGroupWithResponse(ctx context.Context, topic string, group string, body CreateGroupJSONRequestBody, reqEditors ...RequestEditorFn) (*CreateGroupResponse, error)
 
+	// ListGroupErrorsWithResponse Count the running, waiting or parked records by their last error
+	//
+	// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
+	ListGroupErrorsWithResponse(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error)
+
 	// FetchRecordsWithResponse Settle the previous delivery and lease several records
 	//
 	// Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
@@ -11803,9 +12816,9 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/next (the `FetchNext` operationId).
 	FetchNextWithResponse(ctx context.Context, topic string, group string, params *FetchNextParams, reqEditors ...RequestEditorFn) (*FetchNextResponse, error)
 
-	// ListParkedRecordsWithResponse List the records that have used up their attempts
+	// ListParkedRecordsWithResponse List the parked records
 	//
-	// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+	// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -11814,7 +12827,7 @@ type ClientWithResponsesInterface interface {
 
 	// UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -11823,12 +12836,39 @@ type ClientWithResponsesInterface interface {
 
 	// UnparkRecordsWithResponse Replay or dismiss parked records
 	//
-	// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/groups/{group}/parked (the `UnparkRecords` operationId).
 	UnparkRecordsWithResponse(ctx context.Context, topic string, group string, body UnparkRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*UnparkRecordsResponse, error)
+
+	// ListGroupRecordsWithResponse List the records that are running, waiting or parked
+	//
+	// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
+	ListGroupRecordsWithResponse(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error)
+
+	// ChangeGroupRecordsWithBodyWithResponse Retry, park, replay or dismiss records
+	//
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+	ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
+
+	// ChangeGroupRecordsWithResponse Retry, park, replay or dismiss records
+	//
+	// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+	ChangeGroupRecordsWithResponse(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error)
 
 	// SeekGroupWithBodyWithResponse Move a consumer group to another position
 	//
@@ -11850,7 +12890,7 @@ type ClientWithResponsesInterface interface {
 
 	// SettleDeliveryWithBodyWithResponse Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+	// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -11859,7 +12899,7 @@ type ClientWithResponsesInterface interface {
 
 	// SettleDeliveryWithResponse Report the outcome of leased records, or extend their lease
 	//
-	// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+	// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13209,6 +14249,125 @@ func (r GetClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// AlterClusterResponse200Headers the declared response headers of an HTTP 200 response for AlterCluster
+type AlterClusterResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type AlterClusterResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Cluster
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *AlterClusterResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r AlterClusterResponse) GetJSON200() *Cluster {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r AlterClusterResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r AlterClusterResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r AlterClusterResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r AlterClusterResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r AlterClusterResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17214,6 +18373,118 @@ func (r CreateGroupResponse) ContentType() string {
 	return ""
 }
 
+// ListGroupErrorsResponse200Headers the declared response headers of an HTTP 200 response for ListGroupErrors
+type ListGroupErrorsResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type ListGroupErrorsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GroupErrorList
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ListGroupErrorsResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListGroupErrorsResponse) GetJSON200() *GroupErrorList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListGroupErrorsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListGroupErrorsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListGroupErrorsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListGroupErrorsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListGroupErrorsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // FetchRecordsResponse200Headers the declared response headers of an HTTP 200 response for FetchRecords
 type FetchRecordsResponse200Headers struct {
 	RequestId     string
@@ -17578,6 +18849,7 @@ type FetchNextResponse200Headers struct {
 	SynodLeaseMs        int64
 	SynodLost           *string
 	SynodSource         string
+	SynodTopicId        string
 }
 
 // FetchNextResponse204Headers the declared response headers of an HTTP 204 response for FetchNext
@@ -17713,7 +18985,7 @@ type ListParkedRecordsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *ParkedRecordList
+	JSON200 *UnfinishedRecordList
 	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
 	ApplicationproblemJSON400 *Problem
 	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
@@ -17737,7 +19009,7 @@ type ListParkedRecordsResponse struct {
 }
 
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListParkedRecordsResponse) GetJSON200() *ParkedRecordList {
+func (r ListParkedRecordsResponse) GetJSON200() *UnfinishedRecordList {
 	return r.JSON200
 }
 
@@ -17935,6 +19207,244 @@ func (r UnparkRecordsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r UnparkRecordsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ListGroupRecordsResponse200Headers the declared response headers of an HTTP 200 response for ListGroupRecords
+type ListGroupRecordsResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type ListGroupRecordsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *UnfinishedRecordList
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ListGroupRecordsResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListGroupRecordsResponse) GetJSON200() *UnfinishedRecordList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListGroupRecordsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListGroupRecordsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListGroupRecordsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListGroupRecordsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListGroupRecordsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ChangeGroupRecordsResponse200Headers the declared response headers of an HTTP 200 response for ChangeGroupRecords
+type ChangeGroupRecordsResponse200Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type ChangeGroupRecordsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *RecordsChanged
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON401 the response for an HTTP 401 `application/problem+json` response
+	ApplicationproblemJSON401 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
+	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
+	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
+	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
+	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON429 the response for an HTTP 429 `application/problem+json` response
+	ApplicationproblemJSON429 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ChangeGroupRecordsResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ChangeGroupRecordsResponse) GetJSON200() *RecordsChanged {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON401 returns the response for an HTTP 401 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON401() *Problem {
+	return r.ApplicationproblemJSON401
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON404() *Problem {
+	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON410() *Problem {
+	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
+}
+
+// GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON415() *Problem {
+	return r.ApplicationproblemJSON415
+}
+
+// GetApplicationproblemJSON429 returns the response for an HTTP 429 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON429() *Problem {
+	return r.ApplicationproblemJSON429
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ChangeGroupRecordsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ChangeGroupRecordsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ChangeGroupRecordsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ChangeGroupRecordsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ChangeGroupRecordsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -20296,6 +21806,36 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 	return ParseGetClusterResponse(rsp)
 }
 
+// AlterClusterWithBodyWithResponse Name the cluster
+//
+// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+func (c *ClientWithResponses) AlterClusterWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error) {
+	rsp, err := c.AlterClusterWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterClusterResponse(rsp)
+}
+
+// AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
+//
+// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+//
+// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PATCH /v1/cluster (the `AlterCluster` operationId).
+func (c *ClientWithResponses) AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse(ctx context.Context, body AlterClusterApplicationMergePatchPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*AlterClusterResponse, error) {
+	rsp, err := c.AlterClusterWithApplicationMergePatchPlusJSONBody(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseAlterClusterResponse(rsp)
+}
+
 // FollowClusterWithResponse Follow what happens in the cluster, as server-sent events
 //
 // Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
@@ -20928,7 +22468,7 @@ func (c *ClientWithResponses) DeleteGroupWithResponse(ctx context.Context, topic
 
 // GetGroupWithResponse Show a consumer group with its lag, members and partitions
 //
-// If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+// `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21001,6 +22541,21 @@ func (c *ClientWithResponses) CreateGroupWithResponse(ctx context.Context, topic
 	return ParseCreateGroupResponse(rsp)
 }
 
+// ListGroupErrorsWithResponse Count the running, waiting or parked records by their last error
+//
+// Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/errors (the `ListGroupErrors` operationId).
+func (c *ClientWithResponses) ListGroupErrorsWithResponse(ctx context.Context, topic string, group string, params *ListGroupErrorsParams, reqEditors ...RequestEditorFn) (*ListGroupErrorsResponse, error) {
+	rsp, err := c.ListGroupErrors(ctx, topic, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListGroupErrorsResponse(rsp)
+}
+
 // FetchRecordsWithResponse Settle the previous delivery and lease several records
 //
 // Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
@@ -21061,9 +22616,9 @@ func (c *ClientWithResponses) FetchNextWithResponse(ctx context.Context, topic s
 	return ParseFetchNextResponse(rsp)
 }
 
-// ListParkedRecordsWithResponse List the records that have used up their attempts
+// ListParkedRecordsWithResponse List the parked records
 //
-// Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+// Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -21078,7 +22633,7 @@ func (c *ClientWithResponses) ListParkedRecordsWithResponse(ctx context.Context,
 
 // UnparkRecordsWithBodyWithResponse Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21093,7 +22648,7 @@ func (c *ClientWithResponses) UnparkRecordsWithBodyWithResponse(ctx context.Cont
 
 // UnparkRecordsWithResponse Replay or dismiss parked records
 //
-// Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+// Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21104,6 +22659,51 @@ func (c *ClientWithResponses) UnparkRecordsWithResponse(ctx context.Context, top
 		return nil, err
 	}
 	return ParseUnparkRecordsResponse(rsp)
+}
+
+// ListGroupRecordsWithResponse List the records that are running, waiting or parked
+//
+// Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /v1/topics/{topic}/groups/{group}/records (the `ListGroupRecords` operationId).
+func (c *ClientWithResponses) ListGroupRecordsWithResponse(ctx context.Context, topic string, group string, params *ListGroupRecordsParams, reqEditors ...RequestEditorFn) (*ListGroupRecordsResponse, error) {
+	rsp, err := c.ListGroupRecords(ctx, topic, group, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListGroupRecordsResponse(rsp)
+}
+
+// ChangeGroupRecordsWithBodyWithResponse Retry, park, replay or dismiss records
+//
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+func (c *ClientWithResponses) ChangeGroupRecordsWithBodyWithResponse(ctx context.Context, topic string, group string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+	rsp, err := c.ChangeGroupRecordsWithBody(ctx, topic, group, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChangeGroupRecordsResponse(rsp)
+}
+
+// ChangeGroupRecordsWithResponse Retry, park, replay or dismiss records
+//
+// Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/topics/{topic}/groups/{group}/records (the `ChangeGroupRecords` operationId).
+func (c *ClientWithResponses) ChangeGroupRecordsWithResponse(ctx context.Context, topic string, group string, body ChangeGroupRecordsJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangeGroupRecordsResponse, error) {
+	rsp, err := c.ChangeGroupRecords(ctx, topic, group, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChangeGroupRecordsResponse(rsp)
 }
 
 // SeekGroupWithBodyWithResponse Move a consumer group to another position
@@ -21138,7 +22738,7 @@ func (c *ClientWithResponses) SeekGroupWithResponse(ctx context.Context, topic s
 
 // SettleDeliveryWithBodyWithResponse Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21153,7 +22753,7 @@ func (c *ClientWithResponses) SettleDeliveryWithBodyWithResponse(ctx context.Con
 
 // SettleDeliveryWithResponse Report the outcome of leased records, or extend their lease
 //
-// `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
+// `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -22632,6 +24232,122 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetClusterResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseAlterClusterResponse parses an HTTP response from a AlterClusterWithResponse call
+func ParseAlterClusterResponse(rsp *http.Response) (*AlterClusterResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &AlterClusterResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Cluster
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers AlterClusterResponse200Headers
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
@@ -26762,6 +28478,115 @@ func ParseCreateGroupResponse(rsp *http.Response) (*CreateGroupResponse, error) 
 	return response, nil
 }
 
+// ParseListGroupErrorsResponse parses an HTTP response from a ListGroupErrorsWithResponse call
+func ParseListGroupErrorsResponse(rsp *http.Response) (*ListGroupErrorsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListGroupErrorsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GroupErrorList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ListGroupErrorsResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseFetchRecordsResponse parses an HTTP response from a FetchRecordsWithResponse call
 func ParseFetchRecordsResponse(rsp *http.Response) (*FetchRecordsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -27331,6 +29156,13 @@ func ParseFetchNextResponse(rsp *http.Response) (*FetchNextResponse, error) {
 			}
 			headers.SynodSource = value
 		}
+		if values := rsp.Header.Values("Synod-Topic-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Topic-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodTopicId = value
+		}
 		response.Headers200 = &headers
 	case rsp.StatusCode == 204:
 		var headers FetchNextResponse204Headers
@@ -27383,7 +29215,7 @@ func ParseListParkedRecordsResponse(rsp *http.Response) (*ListParkedRecordsRespo
 
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest ParkedRecordList
+		var dest UnfinishedRecordList
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -27580,6 +29412,238 @@ func ParseUnparkRecordsResponse(rsp *http.Response) (*UnparkRecordsResponse, err
 	switch {
 	case rsp.StatusCode == 200:
 		var headers UnparkRecordsResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListGroupRecordsResponse parses an HTTP response from a ListGroupRecordsWithResponse call
+func ParseListGroupRecordsResponse(rsp *http.Response) (*ListGroupRecordsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListGroupRecordsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest UnfinishedRecordList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ListGroupRecordsResponse200Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseChangeGroupRecordsResponse parses an HTTP response from a ChangeGroupRecordsWithResponse call
+func ParseChangeGroupRecordsResponse(rsp *http.Response) (*ChangeGroupRecordsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ChangeGroupRecordsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest RecordsChanged
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 401:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON401 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 404:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON415 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 429:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON429 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ChangeGroupRecordsResponse200Headers
 		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {

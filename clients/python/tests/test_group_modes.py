@@ -23,6 +23,7 @@ CLAIM = {"partition": 0, "fence": 1}
 
 class FakeLink:
     lease = 30.0
+    time_limit = float("inf")
     is_subscribed = is_current = True
 
     def __init__(self) -> None:

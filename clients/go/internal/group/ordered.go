@@ -176,7 +176,7 @@ func (o *ordered) report(leases []*Lease) {
 		}
 	}
 	o.flush(p, committed)
-	if isDone && first.isAborted && p.state == gone {
+	if isDone && !first.isBehind && first.isAborted && p.state == gone {
 		o.warnings.late(idsOf(leases), errMoved)
 	}
 }

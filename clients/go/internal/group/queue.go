@@ -18,6 +18,9 @@ type delivery struct {
 	extendedAt time.Time
 }
 
+// A record that has waited this much longer than its batch should is waiting for a busy handler.
+const overdue = 500 * time.Millisecond
+
 // pending is an outcome or an extension that awaits its acked frame.
 type pending struct {
 	ack      request
@@ -33,6 +36,7 @@ type queue struct {
 	link     *link
 	warnings *warnings
 	limit    int
+	wait     time.Duration
 	ready    []*Lease
 	// deliveries has those with unsettled records, by token.
 	deliveries map[string]*delivery
@@ -44,7 +48,7 @@ type queue struct {
 }
 
 func newQueue(link *link, warnings *warnings, options Options) *queue {
-	return &queue{link: link, warnings: warnings, limit: options.Limit, deliveries: map[string]*delivery{}, held: map[string]*Lease{}}
+	return &queue{link: link, warnings: warnings, limit: options.Limit, wait: options.Wait, deliveries: map[string]*delivery{}, held: map[string]*Lease{}}
 }
 
 func (q *queue) receive(frame *Frame) {
@@ -76,6 +80,12 @@ func (q *queue) resume() {
 
 // tick does not wait for earlier replies, which a busy process may not have read yet.
 func (q *queue) tick() {
+	// The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
+	if limit := q.link.timeLimit; q.link.isSubscribed && limit > 0 && len(q.ready) > 0 {
+		if time.Since(q.ready[0].receivedAt) >= min(q.wait, limit/2)+max(overdue, limit/10) {
+			q.releaseIdle()
+		}
+	}
 	for _, d := range q.deliveries {
 		if q.link.isSubscribed && time.Since(d.extendedAt) >= d.lease/3 {
 			q.extend(d)

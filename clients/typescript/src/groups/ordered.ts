@@ -15,10 +15,10 @@ const MOVED = 'its partition went to another worker'
 interface Partition {
   readonly index: number
   /**
-   * `failing`: a failure or release is on its way, and will end the fence.
+   * `ending`: a failure or a release of a record or the partition is on its way, and will end the fence.
    * `suspended`: the connection or the member's lease has ended, but the partition may come back.
    */
-  state: 'owned' | 'revoking' | 'failing' | 'suspended' | 'gone'
+  state: 'owned' | 'revoking' | 'ending' | 'suspended' | 'gone'
   suspendedAtMs: number
   fence: number
   source: string
@@ -128,10 +128,11 @@ export class OrderedMode implements Mode {
     if (first.source !== partition.source) return
     const committedOffset = partition.nextOffset
     // A record that was lost is no longer open, but its work is still worth an ack.
-    if (first.outcome === DONE && !first.isBehind) partition.nextOffset = Math.max(partition.nextOffset, first.offset + 1)
-    partition.advancedAtMs = nowMs
+    const isNext = first.outcome === DONE && !first.isBehind
+    if (isNext) partition.nextOffset = Math.max(partition.nextOffset, first.offset + 1)
+    if (first.outcome === DONE) partition.advancedAtMs = nowMs
     this.#flush(partition, committedOffset)
-    if (first.isAborted && first.outcome === DONE && partition.state === 'gone') this.#warnings.late(leases, MOVED)
+    if (isNext && first.isAborted && partition.state === 'gone') this.#warnings.late(leases, MOVED)
   }
 
   finish(leases: readonly Lease[]): void {
@@ -199,7 +200,7 @@ export class OrderedMode implements Mode {
     // The record stays open until `revoked` confirms its outcome, which is otherwise sent again.
     if (outcome.type === 'failed') this.#link.send({ type: 'ack', sid: SID, failed: [{ record: first.id, fence, ...outcome.failure }] })
     else this.#link.send({ type: 'ack', sid: SID, released: [first.id], fence, delayMs: outcome.delayMs })
-    partition.state = 'failing'
+    partition.state = 'ending'
     this.#unbuffer(partition, Infinity)
     for (const lease of open.splice(1)) if (lease.outcome === undefined) lease.abort('an earlier record of its partition comes again')
   }
@@ -210,7 +211,9 @@ export class OrderedMode implements Mode {
     partition.state = 'revoking'
     if (partition.handlerCount > 0) return
     this.#link.send({ type: 'release', sid: SID, partitions: [{ partition: partition.index, fence: partition.fence }] })
-    this.#end(partition, 'its partition was released')
+    // Until `revoked`, the last commit may not have arrived.
+    partition.state = 'ending'
+    this.#unbuffer(partition, Infinity)
   }
 
   #suspend(partition: Partition, nowMs: number): void {

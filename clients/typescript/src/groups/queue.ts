@@ -6,6 +6,8 @@ import type { Intake, Mode } from './mode.ts'
 import type { Warnings } from './warnings.ts'
 
 const GONE = 'another worker has got it, its time limit has passed, or an operator has moved it'
+/** A record that has waited this much longer than its batch should is waiting for a busy handler. */
+const OVERDUE_MS = 500
 
 /** An outcome, or without leases an extension. */
 interface Request {
@@ -22,6 +24,7 @@ export class QueueMode implements Mode {
   readonly #link: Link
   readonly #warnings: Warnings
   readonly #limit: number
+  readonly #waitMs: number
   #ready: Lease[] = []
   /** The deliveries with unsettled records, by token. */
   readonly #deliveries = new Map<string, Delivery>()
@@ -33,10 +36,11 @@ export class QueueMode implements Mode {
   /** Nothing starts until the requests up to this id are confirmed. */
   #awaitedId = 0
 
-  constructor(link: Link, warnings: Warnings, { limit }: Intake) {
+  constructor(link: Link, warnings: Warnings, { limit, waitMs }: Intake) {
     this.#link = link
     this.#warnings = warnings
     this.#limit = limit
+    this.#waitMs = waitMs
   }
 
   get waitingSinceMs(): number | undefined {
@@ -66,6 +70,10 @@ export class QueueMode implements Mode {
   /** Does not wait for earlier replies, which a busy process may not have read yet. */
   tick(nowMs: number): void {
     if (!this.#link.isSubscribed) return
+    // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
+    const { timeoutMs } = this.#link
+    const patienceMs = Math.min(this.#waitMs, timeoutMs / 2) + Math.max(OVERDUE_MS, timeoutMs / 10)
+    if (nowMs >= (this.#ready[0]?.receivedAtMs ?? Infinity) + patienceMs) this.releaseIdle(nowMs)
     for (const delivery of this.#deliveries.values())
       if (nowMs >= delivery.extendedAtMs + delivery.leaseMs / 3) this.#extend(delivery, nowMs)
   }

@@ -38,6 +38,9 @@ class Line(Protocol):
     def lease(self) -> float: ...
 
     @property
+    def time_limit(self) -> float: ...
+
+    @property
     def is_subscribed(self) -> bool: ...
 
     @property

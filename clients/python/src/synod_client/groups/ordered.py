@@ -28,9 +28,9 @@ class _Partition:
     source: str
     next_offset: int
     """All records below this offset are done. It outlives the assignment, but not the source."""
-    state: Literal["owned", "revoking", "failing", "suspended", "gone"] = "owned"
+    state: Literal["owned", "revoking", "ending", "suspended", "gone"] = "owned"
     """
-    `failing`: a failure or release is on its way, and will end the fence.
+    `ending`: a failure or a release of a record or the partition is on its way, and will end the fence.
     `suspended`: the connection or the member's lease has ended, but the partition may come back.
     """
     suspended_at: float = 0
@@ -149,11 +149,13 @@ class OrderedMode:
             return
         committed_offset = partition.next_offset
         # A record that was lost is no longer open, but its work is still worth an ack.
-        if first.outcome is DONE and not first.is_behind:
+        is_next = first.outcome is DONE and not first.is_behind
+        if is_next:
             partition.next_offset = max(partition.next_offset, first.offset + 1)
-        partition.advanced_at = now
+        if first.outcome is DONE:
+            partition.advanced_at = now
         self._flush(partition, committed_offset)
-        if first.is_aborted and first.outcome is DONE and partition.state == "gone":
+        if is_next and first.is_aborted and partition.state == "gone":
             self._warnings.late([lease.id for lease in leases], _MOVED)
 
     def finish(self, leases: Sequence[Lease]) -> None:
@@ -229,7 +231,7 @@ class OrderedMode:
             self._link.send({"type": "ack", "failed": [{"record": opened[0].id, **members}]})
         else:
             self._link.send({"type": "ack", "released": [opened[0].id], **members})
-        partition.state = "failing"
+        partition.state = "ending"
         self._unbuffer(partition)
         while len(opened) > 1:
             # These come again. Their handler chose that, so it is not cancelled.
@@ -243,7 +245,9 @@ class OrderedMode:
         partition.state = "revoking"
         if partition.handler_count == 0:
             self._link.send({"type": "release", "partitions": [partition.claim]})
-            self._end(partition, "its partition was released")
+            # Until `revoked`, the last commit may not have arrived.
+            partition.state = "ending"
+            self._unbuffer(partition)
 
     def _suspend(self, partition: _Partition, now: float) -> None:
         if partition.state not in ("gone", "suspended"):

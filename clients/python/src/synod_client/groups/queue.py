@@ -11,6 +11,8 @@ from .lease import DONE, GIVEN_BACK, Lease, Outcome, leases_of, released
 from .mode import Intake, Line
 from .warnings import Warnings
 
+_OVERDUE = 0.5
+"""A record that has waited this much longer than its batch should is waiting for a busy handler."""
 _GONE = "another worker has got it, its time limit has passed, or an operator has moved it"
 
 
@@ -41,6 +43,7 @@ class QueueMode:
         self._link = link
         self._warnings = warnings
         self._limit = intake.limit
+        self._wait = intake.wait
         self._ready: list[Lease] = []
         self._deliveries: dict[str, _Delivery] = {}
         """The deliveries with unsettled records, by token."""
@@ -81,6 +84,11 @@ class QueueMode:
 
     def tick(self, now: float) -> None:
         """Does not wait for earlier replies, which a busy process may not have read yet."""
+        # The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
+        time_limit = self._link.time_limit
+        patience = min(self._wait, time_limit / 2) + max(_OVERDUE, time_limit / 10)
+        if self._link.is_subscribed and self._ready and now >= self._ready[0].received_at + patience:
+            self.release_idle(now)
         for token, delivery in self._deliveries.items():
             if self._link.is_subscribed and now >= delivery.extended_at + delivery.lease / 3:
                 self._extend(token, now)

@@ -41,6 +41,7 @@ from .caller import Caller
 from .changed_issuer import ChangedIssuer
 from .changed_key import ChangedKey
 from .cluster import Cluster
+from .cluster_change import ClusterChange
 from .cluster_dev import ClusterDev
 from .cluster_health import ClusterHealth
 from .controller_event import ControllerEvent
@@ -49,6 +50,8 @@ from .controller_event_type import ControllerEventType
 from .created_key import CreatedKey
 from .credit_frame import CreditFrame
 from .credit_frame_type import CreditFrameType
+from .drain_frame import DrainFrame
+from .drain_frame_type import DrainFrameType
 from .end_frame import EndFrame
 from .end_frame_type import EndFrameType
 from .error_code import ErrorCode
@@ -80,6 +83,8 @@ from .group_config import GroupConfig
 from .group_config_change import GroupConfigChange
 from .group_config_change_order import GroupConfigChangeOrder
 from .group_config_order import GroupConfigOrder
+from .group_error import GroupError
+from .group_error_list import GroupErrorList
 from .group_info import GroupInfo
 from .group_lag import GroupLag
 from .group_lag_sample import GroupLagSample
@@ -97,6 +102,10 @@ from .group_status import GroupStatus
 from .group_status_blocked_by import GroupStatusBlockedBy
 from .group_summary import GroupSummary
 from .group_summary_blocked_by import GroupSummaryBlockedBy
+from .group_totals import GroupTotals
+from .group_verdict import GroupVerdict
+from .group_verdict_level import GroupVerdictLevel
+from .group_verdict_state import GroupVerdictState
 from .health import Health
 from .health_certificate import HealthCertificate
 from .health_condition import HealthCondition
@@ -136,8 +145,13 @@ from .leased_record_headers import LeasedRecordHeaders
 from .leased_record_headers_base_64 import LeasedRecordHeadersBase64
 from .limits import Limits
 from .limits_change import LimitsChange
+from .list_group_errors_state import ListGroupErrorsState
+from .list_group_records_state import ListGroupRecordsState
+from .list_groups_sort import ListGroupsSort
+from .list_topic_groups_sort import ListTopicGroupsSort
 from .list_topics_sort import ListTopicsSort
 from .list_topics_stats import ListTopicsStats
+from .listed_header import ListedHeader
 from .offsets import Offsets
 from .operation import Operation
 from .operation_event import OperationEvent
@@ -146,13 +160,11 @@ from .operation_kind import OperationKind
 from .operation_list import OperationList
 from .operation_state import OperationState
 from .page import Page
-from .parked_record import ParkedRecord
-from .parked_record_headers import ParkedRecordHeaders
-from .parked_record_headers_base_64 import ParkedRecordHeadersBase64
-from .parked_record_list import ParkedRecordList
 from .partition import Partition
 from .partition_assignment import PartitionAssignment
 from .partition_claim import PartitionClaim
+from .pause_frame import PauseFrame
+from .pause_frame_type import PauseFrameType
 from .paxos import Paxos
 from .paxos_event import PaxosEvent
 from .paxos_event_type import PaxosEventType
@@ -190,11 +202,15 @@ from .rebalance_plan import RebalancePlan
 from .rebalance_plan_moves_item import RebalancePlanMovesItem
 from .receipt import Receipt
 from .record import Record
+from .record_action import RecordAction
+from .record_action_action import RecordActionAction
+from .record_action_state import RecordActionState
 from .record_headers import RecordHeaders
 from .record_headers_base_64 import RecordHeadersBase64
 from .record_input import RecordInput
 from .record_input_headers import RecordInputHeaders
 from .record_input_headers_base_64 import RecordInputHeadersBase64
+from .records_changed import RecordsChanged
 from .records_frame import RecordsFrame
 from .records_frame_type import RecordsFrameType
 from .recovery import Recovery
@@ -224,6 +240,7 @@ from .revoking_frame import RevokingFrame
 from .revoking_frame_type import RevokingFrameType
 from .rule_outcome import RuleOutcome
 from .rule_outcome_kind import RuleOutcomeKind
+from .running_record import RunningRecord
 from .seek_frame import SeekFrame
 from .seek_frame_type import SeekFrameType
 from .session_credit import SessionCredit
@@ -291,6 +308,10 @@ from .topic_summary import TopicSummary
 from .topic_totals import TopicTotals
 from .trim import Trim
 from .trimmed import Trimmed
+from .unfinished_record import UnfinishedRecord
+from .unfinished_record_headers import UnfinishedRecordHeaders
+from .unfinished_record_headers_base_64 import UnfinishedRecordHeadersBase64
+from .unfinished_record_list import UnfinishedRecordList
 from .unpark import Unpark
 from .unpark_all import UnparkAll
 from .unparked import Unparked
@@ -346,6 +367,7 @@ __all__ = (
     "ChangedIssuer",
     "ChangedKey",
     "Cluster",
+    "ClusterChange",
     "ClusterDev",
     "ClusterHealth",
     "ControllerEvent",
@@ -354,6 +376,8 @@ __all__ = (
     "CreatedKey",
     "CreditFrame",
     "CreditFrameType",
+    "DrainFrame",
+    "DrainFrameType",
     "EndFrame",
     "EndFrameType",
     "ErrorCode",
@@ -385,6 +409,8 @@ __all__ = (
     "GroupConfigChange",
     "GroupConfigChangeOrder",
     "GroupConfigOrder",
+    "GroupError",
+    "GroupErrorList",
     "GroupInfo",
     "GroupLag",
     "GroupLagSample",
@@ -402,6 +428,10 @@ __all__ = (
     "GroupStatusBlockedBy",
     "GroupSummary",
     "GroupSummaryBlockedBy",
+    "GroupTotals",
+    "GroupVerdict",
+    "GroupVerdictLevel",
+    "GroupVerdictState",
     "Health",
     "HealthCertificate",
     "HealthCondition",
@@ -441,8 +471,13 @@ __all__ = (
     "LeasedRecordHeadersBase64",
     "Limits",
     "LimitsChange",
+    "ListGroupErrorsState",
+    "ListGroupRecordsState",
+    "ListGroupsSort",
+    "ListTopicGroupsSort",
     "ListTopicsSort",
     "ListTopicsStats",
+    "ListedHeader",
     "Offsets",
     "Operation",
     "OperationEvent",
@@ -451,13 +486,11 @@ __all__ = (
     "OperationList",
     "OperationState",
     "Page",
-    "ParkedRecord",
-    "ParkedRecordHeaders",
-    "ParkedRecordHeadersBase64",
-    "ParkedRecordList",
     "Partition",
     "PartitionAssignment",
     "PartitionClaim",
+    "PauseFrame",
+    "PauseFrameType",
     "Paxos",
     "PaxosEvent",
     "PaxosEventType",
@@ -495,11 +528,15 @@ __all__ = (
     "RebalancePlanMovesItem",
     "Receipt",
     "Record",
+    "RecordAction",
+    "RecordActionAction",
+    "RecordActionState",
     "RecordHeaders",
     "RecordHeadersBase64",
     "RecordInput",
     "RecordInputHeaders",
     "RecordInputHeadersBase64",
+    "RecordsChanged",
     "RecordsFrame",
     "RecordsFrameType",
     "Recovery",
@@ -529,6 +566,7 @@ __all__ = (
     "RevokingFrameType",
     "RuleOutcome",
     "RuleOutcomeKind",
+    "RunningRecord",
     "SeekFrame",
     "SeekFrameType",
     "SessionCredit",
@@ -596,6 +634,10 @@ __all__ = (
     "TopicTotals",
     "Trim",
     "Trimmed",
+    "UnfinishedRecord",
+    "UnfinishedRecordHeaders",
+    "UnfinishedRecordHeadersBase64",
+    "UnfinishedRecordList",
     "Unpark",
     "UnparkAll",
     "Unparked",

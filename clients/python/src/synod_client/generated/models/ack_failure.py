@@ -18,12 +18,14 @@ class AckFailure:
         delay_ms (int | Unset): The time until the next attempt. Default: the group’s backoff.
         fence (int | Unset): Ordered mode: the fence from `assigned`. Without it, only records that were sent since then
             count.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
     """
 
     record: str
     delay_ms: int | Unset = UNSET
     fence: int | Unset = UNSET
+    park: bool | Unset = UNSET
     reason: str | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
@@ -32,6 +34,8 @@ class AckFailure:
         delay_ms = self.delay_ms
 
         fence = self.fence
+
+        park = self.park
 
         reason = self.reason
 
@@ -46,6 +50,8 @@ class AckFailure:
             field_dict["delayMs"] = delay_ms
         if fence is not UNSET:
             field_dict["fence"] = fence
+        if park is not UNSET:
+            field_dict["park"] = park
         if reason is not UNSET:
             field_dict["reason"] = reason
 
@@ -60,12 +66,15 @@ class AckFailure:
 
         fence = d.pop("fence", UNSET)
 
+        park = d.pop("park", UNSET)
+
         reason = d.pop("reason", UNSET)
 
         ack_failure = cls(
             record=record,
             delay_ms=delay_ms,
             fence=fence,
+            park=park,
             reason=reason,
         )
 

@@ -23,22 +23,27 @@ class AckFrame:
     Attributes:
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (AckFrameType):
+        delay_ms (int | Unset): How long released records wait. Default: 1000.
         delivery (str | Unset): Queue mode: the delivery of the records. Default: those that this subscription holds.
         done (list[str] | Unset): Queue mode: records that were processed.
-        extend (bool | Unset): Queue mode: restarts the lease of the remaining records.
+        extend (bool | Unset): Restarts the lease of the remaining records. Ordered mode: of the partitions in
+            `revoking`.
         failed (list[AckFailure] | Unset): Records to retry. In ordered mode, this commits all earlier records and ends
             the fence.
+        fence (int | Unset): Ordered mode: the fence of the `released` record.
         id (str | Unset): A request id that the client chooses. The response repeats it.
         positions (list[AckPosition] | Unset): Ordered mode: commits all records below these positions.
-        released (list[str] | Unset): Queue mode: records whose work never began.
+        released (list[str] | Unset): Like `failed`, but no attempt is counted.
     """
 
     sid: str
     type_: AckFrameType
+    delay_ms: int | Unset = UNSET
     delivery: str | Unset = UNSET
     done: list[str] | Unset = UNSET
     extend: bool | Unset = UNSET
     failed: list[AckFailure] | Unset = UNSET
+    fence: int | Unset = UNSET
     id: str | Unset = UNSET
     positions: list[AckPosition] | Unset = UNSET
     released: list[str] | Unset = UNSET
@@ -47,6 +52,8 @@ class AckFrame:
         sid = self.sid
 
         type_ = self.type_.value
+
+        delay_ms = self.delay_ms
 
         delivery = self.delivery
 
@@ -62,6 +69,8 @@ class AckFrame:
             for failed_item_data in self.failed:
                 failed_item = failed_item_data.to_dict()
                 failed.append(failed_item)
+
+        fence = self.fence
 
         id = self.id
 
@@ -84,6 +93,8 @@ class AckFrame:
                 "type": type_,
             }
         )
+        if delay_ms is not UNSET:
+            field_dict["delayMs"] = delay_ms
         if delivery is not UNSET:
             field_dict["delivery"] = delivery
         if done is not UNSET:
@@ -92,6 +103,8 @@ class AckFrame:
             field_dict["extend"] = extend
         if failed is not UNSET:
             field_dict["failed"] = failed
+        if fence is not UNSET:
+            field_dict["fence"] = fence
         if id is not UNSET:
             field_dict["id"] = id
         if positions is not UNSET:
@@ -111,6 +124,8 @@ class AckFrame:
 
         type_ = AckFrameType(d.pop("type"))
 
+        delay_ms = d.pop("delayMs", UNSET)
+
         delivery = d.pop("delivery", UNSET)
 
         done = cast(list[str], d.pop("done", UNSET))
@@ -125,6 +140,8 @@ class AckFrame:
                 failed_item = AckFailure.from_dict(failed_item_data)
 
                 failed.append(failed_item)
+
+        fence = d.pop("fence", UNSET)
 
         id = d.pop("id", UNSET)
 
@@ -142,10 +159,12 @@ class AckFrame:
         ack_frame = cls(
             sid=sid,
             type_=type_,
+            delay_ms=delay_ms,
             delivery=delivery,
             done=done,
             extend=extend,
             failed=failed,
+            fence=fence,
             id=id,
             positions=positions,
             released=released,

@@ -12,6 +12,7 @@ from ..types import UNSET, Unset
 if TYPE_CHECKING:
     from ..models.binary_record_headers import BinaryRecordHeaders
     from ..models.binary_record_headers_base_64 import BinaryRecordHeadersBase64
+    from ..models.listed_header import ListedHeader
 
 
 T = TypeVar("T", bound="BinaryRecord")
@@ -27,9 +28,12 @@ class BinaryRecord:
         timestamp (datetime.datetime): The producer’s timestamp, or else the time of the append. Example: 2026-01-31
             12:00:00+00:00.
         topic (str): The name of a topic. Example: orders.
+        appended_at (datetime.datetime | Unset): The time of the append, which `from=time:` uses, if `timestamp` is
+            another. Not sent to groups.
         attempt (int | Unset): Counts the attempts to process this record, starting at 1.
         content_type (str | Unset): The content type that the producer sent.
         form (BinaryRecordForm | Unset): The kind of the value. Default: bytes.
+        header_list (list[ListedHeader] | Unset): All headers in their order, if a name is repeated. Not sent to groups.
         headers (BinaryRecordHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
         headers_base_64 (BinaryRecordHeadersBase64 | Unset): The headers whose values are not UTF-8, in base64.
         key (str | Unset):
@@ -41,9 +45,11 @@ class BinaryRecord:
     partition: int
     timestamp: datetime.datetime
     topic: str
+    appended_at: datetime.datetime | Unset = UNSET
     attempt: int | Unset = UNSET
     content_type: str | Unset = UNSET
     form: BinaryRecordForm | Unset = UNSET
+    header_list: list[ListedHeader] | Unset = UNSET
     headers: BinaryRecordHeaders | Unset = UNSET
     headers_base_64: BinaryRecordHeadersBase64 | Unset = UNSET
     key: str | Unset = UNSET
@@ -59,6 +65,10 @@ class BinaryRecord:
 
         topic = self.topic
 
+        appended_at: str | Unset = UNSET
+        if not isinstance(self.appended_at, Unset):
+            appended_at = self.appended_at.isoformat()
+
         attempt = self.attempt
 
         content_type = self.content_type
@@ -66,6 +76,13 @@ class BinaryRecord:
         form: str | Unset = UNSET
         if not isinstance(self.form, Unset):
             form = self.form.value
+
+        header_list: list[dict[str, Any]] | Unset = UNSET
+        if not isinstance(self.header_list, Unset):
+            header_list = []
+            for header_list_item_data in self.header_list:
+                header_list_item = header_list_item_data.to_dict()
+                header_list.append(header_list_item)
 
         headers: dict[str, Any] | Unset = UNSET
         if not isinstance(self.headers, Unset):
@@ -91,12 +108,16 @@ class BinaryRecord:
                 "topic": topic,
             }
         )
+        if appended_at is not UNSET:
+            field_dict["appendedAt"] = appended_at
         if attempt is not UNSET:
             field_dict["attempt"] = attempt
         if content_type is not UNSET:
             field_dict["contentType"] = content_type
         if form is not UNSET:
             field_dict["form"] = form
+        if header_list is not UNSET:
+            field_dict["headerList"] = header_list
         if headers is not UNSET:
             field_dict["headers"] = headers
         if headers_base_64 is not UNSET:
@@ -114,6 +135,7 @@ class BinaryRecord:
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.binary_record_headers import BinaryRecordHeaders
         from ..models.binary_record_headers_base_64 import BinaryRecordHeadersBase64
+        from ..models.listed_header import ListedHeader
 
         d = dict(src_dict)
         offset = d.pop("offset")
@@ -123,6 +145,13 @@ class BinaryRecord:
         timestamp = datetime.datetime.fromisoformat(d.pop("timestamp"))
 
         topic = d.pop("topic")
+
+        _appended_at = d.pop("appendedAt", UNSET)
+        appended_at: datetime.datetime | Unset
+        if isinstance(_appended_at, Unset):
+            appended_at = UNSET
+        else:
+            appended_at = datetime.datetime.fromisoformat(_appended_at)
 
         attempt = d.pop("attempt", UNSET)
 
@@ -134,6 +163,15 @@ class BinaryRecord:
             form = UNSET
         else:
             form = BinaryRecordForm(_form)
+
+        _header_list = d.pop("headerList", UNSET)
+        header_list: list[ListedHeader] | Unset = UNSET
+        if _header_list is not UNSET:
+            header_list = []
+            for header_list_item_data in _header_list:
+                header_list_item = ListedHeader.from_dict(header_list_item_data)
+
+                header_list.append(header_list_item)
 
         _headers = d.pop("headers", UNSET)
         headers: BinaryRecordHeaders | Unset
@@ -160,9 +198,11 @@ class BinaryRecord:
             partition=partition,
             timestamp=timestamp,
             topic=topic,
+            appended_at=appended_at,
             attempt=attempt,
             content_type=content_type,
             form=form,
+            header_list=header_list,
             headers=headers,
             headers_base_64=headers_base_64,
             key=key,

@@ -25,6 +25,7 @@ class Cluster:
         fenced_brokers (list[str]): Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the
             reasons.
         id (str): The cluster’s id.
+        name (str): Its name for people. Until one is set, it is made from the id.
         version (str): The version of the responding broker.
         controller (str | Unset): The leader of the metadata group. Omitted while there is none. Example: 1.
         dev (ClusterDev | Unset): Present only under `synod dev`, where `POST /v1/brokers/{broker}/kill` works.
@@ -36,6 +37,7 @@ class Cluster:
     broker_count: int
     fenced_brokers: list[str]
     id: str
+    name: str
     version: str
     controller: str | Unset = UNSET
     dev: ClusterDev | Unset = UNSET
@@ -52,6 +54,8 @@ class Cluster:
         fenced_brokers = self.fenced_brokers
 
         id = self.id
+
+        name = self.name
 
         version = self.version
 
@@ -72,6 +76,7 @@ class Cluster:
                 "brokerCount": broker_count,
                 "fencedBrokers": fenced_brokers,
                 "id": id,
+                "name": name,
                 "version": version,
             }
         )
@@ -99,6 +104,8 @@ class Cluster:
 
         id = d.pop("id")
 
+        name = d.pop("name")
+
         version = d.pop("version")
 
         controller = d.pop("controller", UNSET)
@@ -118,6 +125,7 @@ class Cluster:
             broker_count=broker_count,
             fenced_brokers=fenced_brokers,
             id=id,
+            name=name,
             version=version,
             controller=controller,
             dev=dev,

@@ -22,14 +22,17 @@ class Fetched:
     Attributes:
         lease_ms (int): The time that is left to settle the records or to extend their lease.
         records (list[LeasedRecord]):
+        topic_id (str): Changes if the topic is created again, here or in another cluster, which reuses its offsets.
         delivery (str | Unset): An opaque token for records that were leased together. At most 200 characters.
         lost (list[str] | Unset): Records that the delivery does not hold, or whose lease could not be extended.
         why (FetchedWhy | Unset): The reason for an empty response. `owned-by-members`: WebSocket members own the
-            partitions. `open-full`: the group has reached `openMax`.
+            partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds
+            the records back.
     """
 
     lease_ms: int
     records: list[LeasedRecord]
+    topic_id: str
     delivery: str | Unset = UNSET
     lost: list[str] | Unset = UNSET
     why: FetchedWhy | Unset = UNSET
@@ -42,6 +45,8 @@ class Fetched:
         for records_item_data in self.records:
             records_item = records_item_data.to_dict()
             records.append(records_item)
+
+        topic_id = self.topic_id
 
         delivery = self.delivery
 
@@ -59,6 +64,7 @@ class Fetched:
             {
                 "leaseMs": lease_ms,
                 "records": records,
+                "topicId": topic_id,
             }
         )
         if delivery is not UNSET:
@@ -84,6 +90,8 @@ class Fetched:
 
             records.append(records_item)
 
+        topic_id = d.pop("topicId")
+
         delivery = d.pop("delivery", UNSET)
 
         lost = cast(list[str], d.pop("lost", UNSET))
@@ -98,6 +106,7 @@ class Fetched:
         fetched = cls(
             lease_ms=lease_ms,
             records=records,
+            topic_id=topic_id,
             delivery=delivery,
             lost=lost,
             why=why,

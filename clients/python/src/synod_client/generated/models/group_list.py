@@ -10,6 +10,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.group_summary import GroupSummary
+    from ..models.group_totals import GroupTotals
 
 
 T = TypeVar("T", bound="GroupList")
@@ -23,11 +24,13 @@ class GroupList:
         incomplete (bool | Unset): `true` if groups may be missing from this page, because the brokers that store them
             are unavailable.
         next_page_token (str | Unset): The `pageToken` for the next page. Omitted on the last page.
+        totals (GroupTotals | Unset): Of all pages. Present with `sort=state`.
     """
 
     items: list[GroupSummary]
     incomplete: bool | Unset = UNSET
     next_page_token: str | Unset = UNSET
+    totals: GroupTotals | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -40,6 +43,10 @@ class GroupList:
 
         next_page_token = self.next_page_token
 
+        totals: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.totals, Unset):
+            totals = self.totals.to_dict()
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
@@ -51,12 +58,15 @@ class GroupList:
             field_dict["incomplete"] = incomplete
         if next_page_token is not UNSET:
             field_dict["nextPageToken"] = next_page_token
+        if totals is not UNSET:
+            field_dict["totals"] = totals
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.group_summary import GroupSummary
+        from ..models.group_totals import GroupTotals
 
         d = dict(src_dict)
         items = []
@@ -70,10 +80,18 @@ class GroupList:
 
         next_page_token = d.pop("nextPageToken", UNSET)
 
+        _totals = d.pop("totals", UNSET)
+        totals: GroupTotals | Unset
+        if isinstance(_totals, Unset):
+            totals = UNSET
+        else:
+            totals = GroupTotals.from_dict(_totals)
+
         group_list = cls(
             items=items,
             incomplete=incomplete,
             next_page_token=next_page_token,
+            totals=totals,
         )
 
         group_list.additional_properties = d

@@ -15,7 +15,8 @@ class GroupMember:
     Attributes:
         heard_ms (int): The time since the member’s lease was last renewed.
         leased (int): Records that the member had received but not acknowledged, `heardMs` ago.
-        member (str): The name of a member of an ordered group. Example: worker-1.
+        member (str): The name of a worker. In an ordered group it identifies the member, and in a queue it is only
+            shown. Example: worker-1.
         partitions (list[int]): Empty for a standby member.
     """
 

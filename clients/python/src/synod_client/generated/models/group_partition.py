@@ -22,7 +22,7 @@ class GroupPartition:
     Attributes:
         leased (int): Records that queue workers or HTTP workers hold. Members report theirs in `members`.
         next_offset (int): The offset at which the group continues.
-        parked (int): Records that have used up their attempts.
+        parked (int): Records that have used up their attempts, or that were parked on purpose.
         partition (int): The partition number, starting at 0.
         waiting (int): Records that wait for a retry, or for an earlier record with the same key.
         high_watermark (int | Unset): The end of the partition. Omitted, like `lag`, if no replica responded.

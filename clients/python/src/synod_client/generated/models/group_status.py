@@ -16,6 +16,8 @@ if TYPE_CHECKING:
     from ..models.group_member import GroupMember
     from ..models.group_partition import GroupPartition
     from ..models.group_rates import GroupRates
+    from ..models.group_verdict import GroupVerdict
+    from ..models.running_record import RunningRecord
 
 
 T = TypeVar("T", bound="GroupStatus")
@@ -31,22 +33,26 @@ class GroupStatus:
         id (str): Changes if the group is deleted and created again.
         lag (int): Retained records that are neither acknowledged nor parked.
         lag_ms (int): The age of the oldest record that counts as lag, or 0.
+        leased (int): Records that are running. Of a member, only the first in each partition counts.
         lost (int): Records that were trimmed before they were acknowledged.
         members (list[GroupMember]):
         mode (GroupMode): `ordered`: each partition has one owner at a time. `queue`: each record is leased to one
             worker at a time.
         name (str): The name of a consumer group. Example: mailer.
         open_ (int): Records that count towards `openMax`: leased, waiting or parked.
-        parked (int): Records that have used up their attempts.
+        parked (int): Records that have used up their attempts, or that were parked on purpose.
         partitions (list[GroupPartition]):
         paused (bool): A paused group delivers no records. Workers can still settle the ones they have.
         stuck_partitions (int): Ordered partitions that wait for a failing record.
         topic (str): The name of a topic. Example: orders.
         unknown_partitions (int): Partitions that `lag` omits, because none of their replicas responded.
         used_at (datetime.datetime): When the group was last used. Example: 2026-01-31 12:00:00+00:00.
+        verdict (GroupVerdict):
+        waiting (int): Records that wait for a retry, or for an earlier record with the same key.
         blocked_by (GroupStatusBlockedBy | Unset): Present while too many records are open to start new ones. Names the
             state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have
             reached their shared limit.
+        longest_running (RunningRecord | Unset): Omitted for members, which report only positions.
         rates (GroupRates | Unset): Averages of the last 30 seconds. Omitted unless the lag of the group is being
             sampled.
     """
@@ -57,6 +63,7 @@ class GroupStatus:
     id: str
     lag: int
     lag_ms: int
+    leased: int
     lost: int
     members: list[GroupMember]
     mode: GroupMode
@@ -69,7 +76,10 @@ class GroupStatus:
     topic: str
     unknown_partitions: int
     used_at: datetime.datetime
+    verdict: GroupVerdict
+    waiting: int
     blocked_by: GroupStatusBlockedBy | Unset = UNSET
+    longest_running: RunningRecord | Unset = UNSET
     rates: GroupRates | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -85,6 +95,8 @@ class GroupStatus:
         lag = self.lag
 
         lag_ms = self.lag_ms
+
+        leased = self.leased
 
         lost = self.lost
 
@@ -116,9 +128,17 @@ class GroupStatus:
 
         used_at = self.used_at.isoformat()
 
+        verdict = self.verdict.to_dict()
+
+        waiting = self.waiting
+
         blocked_by: str | Unset = UNSET
         if not isinstance(self.blocked_by, Unset):
             blocked_by = self.blocked_by.value
+
+        longest_running: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.longest_running, Unset):
+            longest_running = self.longest_running.to_dict()
 
         rates: dict[str, Any] | Unset = UNSET
         if not isinstance(self.rates, Unset):
@@ -134,6 +154,7 @@ class GroupStatus:
                 "id": id,
                 "lag": lag,
                 "lagMs": lag_ms,
+                "leased": leased,
                 "lost": lost,
                 "members": members,
                 "mode": mode,
@@ -146,10 +167,14 @@ class GroupStatus:
                 "topic": topic,
                 "unknownPartitions": unknown_partitions,
                 "usedAt": used_at,
+                "verdict": verdict,
+                "waiting": waiting,
             }
         )
         if blocked_by is not UNSET:
             field_dict["blockedBy"] = blocked_by
+        if longest_running is not UNSET:
+            field_dict["longestRunning"] = longest_running
         if rates is not UNSET:
             field_dict["rates"] = rates
 
@@ -161,6 +186,8 @@ class GroupStatus:
         from ..models.group_member import GroupMember
         from ..models.group_partition import GroupPartition
         from ..models.group_rates import GroupRates
+        from ..models.group_verdict import GroupVerdict
+        from ..models.running_record import RunningRecord
 
         d = dict(src_dict)
         config = GroupConfig.from_dict(d.pop("config"))
@@ -174,6 +201,8 @@ class GroupStatus:
         lag = d.pop("lag")
 
         lag_ms = d.pop("lagMs")
+
+        leased = d.pop("leased")
 
         lost = d.pop("lost")
 
@@ -209,12 +238,23 @@ class GroupStatus:
 
         used_at = datetime.datetime.fromisoformat(d.pop("usedAt"))
 
+        verdict = GroupVerdict.from_dict(d.pop("verdict"))
+
+        waiting = d.pop("waiting")
+
         _blocked_by = d.pop("blockedBy", UNSET)
         blocked_by: GroupStatusBlockedBy | Unset
         if isinstance(_blocked_by, Unset):
             blocked_by = UNSET
         else:
             blocked_by = GroupStatusBlockedBy(_blocked_by)
+
+        _longest_running = d.pop("longestRunning", UNSET)
+        longest_running: RunningRecord | Unset
+        if isinstance(_longest_running, Unset):
+            longest_running = UNSET
+        else:
+            longest_running = RunningRecord.from_dict(_longest_running)
 
         _rates = d.pop("rates", UNSET)
         rates: GroupRates | Unset
@@ -230,6 +270,7 @@ class GroupStatus:
             id=id,
             lag=lag,
             lag_ms=lag_ms,
+            leased=leased,
             lost=lost,
             members=members,
             mode=mode,
@@ -242,7 +283,10 @@ class GroupStatus:
             topic=topic,
             unknown_partitions=unknown_partitions,
             used_at=used_at,
+            verdict=verdict,
+            waiting=waiting,
             blocked_by=blocked_by,
+            longest_running=longest_running,
             rates=rates,
         )
 

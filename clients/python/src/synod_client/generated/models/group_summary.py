@@ -13,6 +13,8 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.group_rates import GroupRates
+    from ..models.group_verdict import GroupVerdict
+    from ..models.running_record import RunningRecord
 
 
 T = TypeVar("T", bound="GroupSummary")
@@ -25,19 +27,23 @@ class GroupSummary:
         fetches (int): Fetches that wait for records or hold some. Queue workers and HTTP workers show up here.
         lag (int): Retained records that are neither acknowledged nor parked.
         lag_ms (int): The age of the oldest record that counts as lag, or 0.
+        leased (int): Records that are running. Of a member, only the first in each partition counts.
         members (int): The members of an ordered group. HTTP workers and queue workers are not members.
         mode (GroupMode): `ordered`: each partition has one owner at a time. `queue`: each record is leased to one
             worker at a time.
         name (str): The name of a consumer group. Example: mailer.
-        parked (int): Records that have used up their attempts.
+        parked (int): Records that have used up their attempts, or that were parked on purpose.
         paused (bool): A paused group delivers no records. Workers can still settle the ones they have.
         stuck_partitions (int): Ordered partitions that wait for a failing record.
         topic (str): The name of a topic. Example: orders.
         unknown_partitions (int): Partitions that `lag` omits, because none of their replicas responded.
         used_at (datetime.datetime): When the group was last used. Example: 2026-01-31 12:00:00+00:00.
+        verdict (GroupVerdict):
+        waiting (int): Records that wait for a retry, or for an earlier record with the same key.
         blocked_by (GroupSummaryBlockedBy | Unset): Present while too many records are open to start new ones. Names the
             state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have
             reached their shared limit.
+        longest_running (RunningRecord | Unset): Omitted for members, which report only positions.
         rates (GroupRates | Unset): Averages of the last 30 seconds. Omitted unless the lag of the group is being
             sampled.
     """
@@ -45,6 +51,7 @@ class GroupSummary:
     fetches: int
     lag: int
     lag_ms: int
+    leased: int
     members: int
     mode: GroupMode
     name: str
@@ -54,7 +61,10 @@ class GroupSummary:
     topic: str
     unknown_partitions: int
     used_at: datetime.datetime
+    verdict: GroupVerdict
+    waiting: int
     blocked_by: GroupSummaryBlockedBy | Unset = UNSET
+    longest_running: RunningRecord | Unset = UNSET
     rates: GroupRates | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -64,6 +74,8 @@ class GroupSummary:
         lag = self.lag
 
         lag_ms = self.lag_ms
+
+        leased = self.leased
 
         members = self.members
 
@@ -83,9 +95,17 @@ class GroupSummary:
 
         used_at = self.used_at.isoformat()
 
+        verdict = self.verdict.to_dict()
+
+        waiting = self.waiting
+
         blocked_by: str | Unset = UNSET
         if not isinstance(self.blocked_by, Unset):
             blocked_by = self.blocked_by.value
+
+        longest_running: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.longest_running, Unset):
+            longest_running = self.longest_running.to_dict()
 
         rates: dict[str, Any] | Unset = UNSET
         if not isinstance(self.rates, Unset):
@@ -98,6 +118,7 @@ class GroupSummary:
                 "fetches": fetches,
                 "lag": lag,
                 "lagMs": lag_ms,
+                "leased": leased,
                 "members": members,
                 "mode": mode,
                 "name": name,
@@ -107,10 +128,14 @@ class GroupSummary:
                 "topic": topic,
                 "unknownPartitions": unknown_partitions,
                 "usedAt": used_at,
+                "verdict": verdict,
+                "waiting": waiting,
             }
         )
         if blocked_by is not UNSET:
             field_dict["blockedBy"] = blocked_by
+        if longest_running is not UNSET:
+            field_dict["longestRunning"] = longest_running
         if rates is not UNSET:
             field_dict["rates"] = rates
 
@@ -119,6 +144,8 @@ class GroupSummary:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.group_rates import GroupRates
+        from ..models.group_verdict import GroupVerdict
+        from ..models.running_record import RunningRecord
 
         d = dict(src_dict)
         fetches = d.pop("fetches")
@@ -126,6 +153,8 @@ class GroupSummary:
         lag = d.pop("lag")
 
         lag_ms = d.pop("lagMs")
+
+        leased = d.pop("leased")
 
         members = d.pop("members")
 
@@ -145,12 +174,23 @@ class GroupSummary:
 
         used_at = datetime.datetime.fromisoformat(d.pop("usedAt"))
 
+        verdict = GroupVerdict.from_dict(d.pop("verdict"))
+
+        waiting = d.pop("waiting")
+
         _blocked_by = d.pop("blockedBy", UNSET)
         blocked_by: GroupSummaryBlockedBy | Unset
         if isinstance(_blocked_by, Unset):
             blocked_by = UNSET
         else:
             blocked_by = GroupSummaryBlockedBy(_blocked_by)
+
+        _longest_running = d.pop("longestRunning", UNSET)
+        longest_running: RunningRecord | Unset
+        if isinstance(_longest_running, Unset):
+            longest_running = UNSET
+        else:
+            longest_running = RunningRecord.from_dict(_longest_running)
 
         _rates = d.pop("rates", UNSET)
         rates: GroupRates | Unset
@@ -163,6 +203,7 @@ class GroupSummary:
             fetches=fetches,
             lag=lag,
             lag_ms=lag_ms,
+            leased=leased,
             members=members,
             mode=mode,
             name=name,
@@ -172,7 +213,10 @@ class GroupSummary:
             topic=topic,
             unknown_partitions=unknown_partitions,
             used_at=used_at,
+            verdict=verdict,
+            waiting=waiting,
             blocked_by=blocked_by,
+            longest_running=longest_running,
             rates=rates,
         )
 

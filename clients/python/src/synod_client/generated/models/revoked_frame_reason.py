@@ -7,6 +7,7 @@ class RevokedFrameReason(StrEnum):
     LEASE = "lease"
     RELEASED = "released"
     SEEK = "seek"
+    UNCONFIRMED = "unconfirmed"
 
     def __str__(self) -> str:
         return str(self.value)

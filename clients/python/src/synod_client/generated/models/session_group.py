@@ -20,13 +20,16 @@ class SessionGroup:
         name (str): The name of a consumer group. Example: mailer.
         ack (SessionGroupAck | Unset): With `auto`, a record is acknowledged as soon as the client has received it.
             Default: manual.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        id (str | Unset): When reconnecting: the `groupId` of `subscribed`. The group is then never created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member, and in a queue it is
+            only shown. Example: worker-1.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each record is leased to
             one worker at a time.
     """
 
     name: str
     ack: SessionGroupAck | Unset = UNSET
+    id: str | Unset = UNSET
     member: str | Unset = UNSET
     mode: GroupMode | Unset = UNSET
 
@@ -36,6 +39,8 @@ class SessionGroup:
         ack: str | Unset = UNSET
         if not isinstance(self.ack, Unset):
             ack = self.ack.value
+
+        id = self.id
 
         member = self.member
 
@@ -52,6 +57,8 @@ class SessionGroup:
         )
         if ack is not UNSET:
             field_dict["ack"] = ack
+        if id is not UNSET:
+            field_dict["id"] = id
         if member is not UNSET:
             field_dict["member"] = member
         if mode is not UNSET:
@@ -71,6 +78,8 @@ class SessionGroup:
         else:
             ack = SessionGroupAck(_ack)
 
+        id = d.pop("id", UNSET)
+
         member = d.pop("member", UNSET)
 
         _mode = d.pop("mode", UNSET)
@@ -83,6 +92,7 @@ class SessionGroup:
         session_group = cls(
             name=name,
             ack=ack,
+            id=id,
             member=member,
             mode=mode,
         )

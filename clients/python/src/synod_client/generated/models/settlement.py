@@ -20,14 +20,16 @@ class Settlement:
     """
     Attributes:
         delivery (str): An opaque token for records that were leased together. At most 200 characters.
+        delay_ms (int | Unset): How long released records wait. Default: 1000.
         done (list[str] | Unset): Records that were processed.
         extend (bool | Unset): Restart the lease of the remaining records.
         failed (list[SettlementFailure] | Unset): Records to try again, or to park after their last attempt.
-        released (list[str] | Unset): Records whose work never began. This does not count as an attempt.
+        released (list[str] | Unset): Records to deliver again after `delayMs`. This does not count as an attempt.
         rest (SettlementRest | Unset): The outcome of all records that neither this nor an earlier request names.
     """
 
     delivery: str
+    delay_ms: int | Unset = UNSET
     done: list[str] | Unset = UNSET
     extend: bool | Unset = UNSET
     failed: list[SettlementFailure] | Unset = UNSET
@@ -36,6 +38,8 @@ class Settlement:
 
     def to_dict(self) -> dict[str, Any]:
         delivery = self.delivery
+
+        delay_ms = self.delay_ms
 
         done: list[str] | Unset = UNSET
         if not isinstance(self.done, Unset):
@@ -65,6 +69,8 @@ class Settlement:
                 "delivery": delivery,
             }
         )
+        if delay_ms is not UNSET:
+            field_dict["delayMs"] = delay_ms
         if done is not UNSET:
             field_dict["done"] = done
         if extend is not UNSET:
@@ -84,6 +90,8 @@ class Settlement:
 
         d = dict(src_dict)
         delivery = d.pop("delivery")
+
+        delay_ms = d.pop("delayMs", UNSET)
 
         done = cast(list[str], d.pop("done", UNSET))
 
@@ -109,6 +117,7 @@ class Settlement:
 
         settlement = cls(
             delivery=delivery,
+            delay_ms=delay_ms,
             done=done,
             extend=extend,
             failed=failed,

@@ -16,17 +16,21 @@ class SettlementFailure:
     Attributes:
         record (str): A record, as partition@offset. Example: 0@17.
         delay_ms (int | Unset): The time until the next attempt. Default: the group’s backoff.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
     """
 
     record: str
     delay_ms: int | Unset = UNSET
+    park: bool | Unset = UNSET
     reason: str | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         record = self.record
 
         delay_ms = self.delay_ms
+
+        park = self.park
 
         reason = self.reason
 
@@ -39,6 +43,8 @@ class SettlementFailure:
         )
         if delay_ms is not UNSET:
             field_dict["delayMs"] = delay_ms
+        if park is not UNSET:
+            field_dict["park"] = park
         if reason is not UNSET:
             field_dict["reason"] = reason
 
@@ -51,11 +57,14 @@ class SettlementFailure:
 
         delay_ms = d.pop("delayMs", UNSET)
 
+        park = d.pop("park", UNSET)
+
         reason = d.pop("reason", UNSET)
 
         settlement_failure = cls(
             record=record,
             delay_ms=delay_ms,
+            park=park,
             reason=reason,
         )
 

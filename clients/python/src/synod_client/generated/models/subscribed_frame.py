@@ -27,10 +27,15 @@ class SubscribedFrame:
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (SubscribedFrameType):
         cursor (str | Unset): The position after this frame. Omitted only for a group.
+        group_id (str | Unset): Groups only: changes if the group is deleted and created again.
         lease_ms (int | Unset): Groups only: the lease. Reconnect if no frame arrives for half of it.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member, and in a queue it is
+            only shown. Example: worker-1.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each record is leased to
             one worker at a time.
+        timeout_ms (int | Unset): Groups only: how long one attempt may take, if there is a limit.
+        topic_id (str | Unset): Changes if the topic is created again, here or in another cluster, which reuses its
+            offsets.
     """
 
     epoch: int
@@ -39,9 +44,12 @@ class SubscribedFrame:
     sid: str
     type_: SubscribedFrameType
     cursor: str | Unset = UNSET
+    group_id: str | Unset = UNSET
     lease_ms: int | Unset = UNSET
     member: str | Unset = UNSET
     mode: GroupMode | Unset = UNSET
+    timeout_ms: int | Unset = UNSET
+    topic_id: str | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         epoch = self.epoch
@@ -59,6 +67,8 @@ class SubscribedFrame:
 
         cursor = self.cursor
 
+        group_id = self.group_id
+
         lease_ms = self.lease_ms
 
         member = self.member
@@ -66,6 +76,10 @@ class SubscribedFrame:
         mode: str | Unset = UNSET
         if not isinstance(self.mode, Unset):
             mode = self.mode.value
+
+        timeout_ms = self.timeout_ms
+
+        topic_id = self.topic_id
 
         field_dict: dict[str, Any] = {}
 
@@ -80,12 +94,18 @@ class SubscribedFrame:
         )
         if cursor is not UNSET:
             field_dict["cursor"] = cursor
+        if group_id is not UNSET:
+            field_dict["groupId"] = group_id
         if lease_ms is not UNSET:
             field_dict["leaseMs"] = lease_ms
         if member is not UNSET:
             field_dict["member"] = member
         if mode is not UNSET:
             field_dict["mode"] = mode
+        if timeout_ms is not UNSET:
+            field_dict["timeoutMs"] = timeout_ms
+        if topic_id is not UNSET:
+            field_dict["topicId"] = topic_id
 
         return field_dict
 
@@ -111,6 +131,8 @@ class SubscribedFrame:
 
         cursor = d.pop("cursor", UNSET)
 
+        group_id = d.pop("groupId", UNSET)
+
         lease_ms = d.pop("leaseMs", UNSET)
 
         member = d.pop("member", UNSET)
@@ -122,6 +144,10 @@ class SubscribedFrame:
         else:
             mode = GroupMode(_mode)
 
+        timeout_ms = d.pop("timeoutMs", UNSET)
+
+        topic_id = d.pop("topicId", UNSET)
+
         subscribed_frame = cls(
             epoch=epoch,
             id=id,
@@ -129,9 +155,12 @@ class SubscribedFrame:
             sid=sid,
             type_=type_,
             cursor=cursor,
+            group_id=group_id,
             lease_ms=lease_ms,
             member=member,
             mode=mode,
+            timeout_ms=timeout_ms,
+            topic_id=topic_id,
         )
 
         return subscribed_frame

@@ -23,6 +23,7 @@ class SubscriptionState:
         lag (int): Records that are known and not yet sent.
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         lease_ms (int | Unset): Groups only: the lease. Reconnect if no frame arrives for half of it.
+        timeout_ms (int | Unset): Groups only: how long one attempt may take, if there is a limit.
     """
 
     credit_left: SubscriptionStateCreditLeft
@@ -30,6 +31,7 @@ class SubscriptionState:
     lag: int
     sid: str
     lease_ms: int | Unset = UNSET
+    timeout_ms: int | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         credit_left = self.credit_left.to_dict()
@@ -41,6 +43,8 @@ class SubscriptionState:
         sid = self.sid
 
         lease_ms = self.lease_ms
+
+        timeout_ms = self.timeout_ms
 
         field_dict: dict[str, Any] = {}
 
@@ -54,6 +58,8 @@ class SubscriptionState:
         )
         if lease_ms is not UNSET:
             field_dict["leaseMs"] = lease_ms
+        if timeout_ms is not UNSET:
+            field_dict["timeoutMs"] = timeout_ms
 
         return field_dict
 
@@ -72,12 +78,15 @@ class SubscriptionState:
 
         lease_ms = d.pop("leaseMs", UNSET)
 
+        timeout_ms = d.pop("timeoutMs", UNSET)
+
         subscription_state = cls(
             credit_left=credit_left,
             high_watermark=high_watermark,
             lag=lag,
             sid=sid,
             lease_ms=lease_ms,
+            timeout_ms=timeout_ms,
         )
 
         return subscription_state

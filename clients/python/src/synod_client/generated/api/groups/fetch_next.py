@@ -17,11 +17,15 @@ def _get_kwargs(
     *,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchNextMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     idempotency_key: str | Unset = UNSET,
 ) -> dict[str, Any]:
     headers: dict[str, Any] = {}
@@ -34,9 +38,13 @@ def _get_kwargs(
 
     params["failed"] = failed
 
+    params["released"] = released
+
     params["delay"] = delay
 
     params["reason"] = reason
+
+    params["park"] = park
 
     params["wait"] = wait
 
@@ -47,6 +55,10 @@ def _get_kwargs(
     params["mode"] = json_mode
 
     params["from"] = from_
+
+    params["create"] = create
+
+    params["member"] = member
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -148,11 +160,15 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchNextMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     idempotency_key: str | Unset = UNSET,
 ) -> Response[Any | File | Problem]:
     """Settle the previous record and lease the next one
@@ -167,15 +183,21 @@ def sync_detailed(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchNextMode | Unset): The mode of a new group (`ordered` if omitted). An existing
             group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         idempotency_key (str | Unset): A retry with the same key gets the same records while they
             are leased. Without a key, the records of a lost response return when their lease expires.
             Use a new key for each fetch.
@@ -193,11 +215,15 @@ def sync_detailed(
         group=group,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         idempotency_key=idempotency_key,
     )
 
@@ -215,11 +241,15 @@ def sync(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchNextMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     idempotency_key: str | Unset = UNSET,
 ) -> Any | File | Problem | None:
     """Settle the previous record and lease the next one
@@ -234,15 +264,21 @@ def sync(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchNextMode | Unset): The mode of a new group (`ordered` if omitted). An existing
             group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         idempotency_key (str | Unset): A retry with the same key gets the same records while they
             are leased. Without a key, the records of a lost response return when their lease expires.
             Use a new key for each fetch.
@@ -261,11 +297,15 @@ def sync(
         client=client,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         idempotency_key=idempotency_key,
     ).parsed
 
@@ -277,11 +317,15 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchNextMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     idempotency_key: str | Unset = UNSET,
 ) -> Response[Any | File | Problem]:
     """Settle the previous record and lease the next one
@@ -296,15 +340,21 @@ async def asyncio_detailed(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchNextMode | Unset): The mode of a new group (`ordered` if omitted). An existing
             group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         idempotency_key (str | Unset): A retry with the same key gets the same records while they
             are leased. Without a key, the records of a lost response return when their lease expires.
             Use a new key for each fetch.
@@ -322,11 +372,15 @@ async def asyncio_detailed(
         group=group,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         idempotency_key=idempotency_key,
     )
 
@@ -342,11 +396,15 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchNextMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     idempotency_key: str | Unset = UNSET,
 ) -> Any | File | Problem | None:
     """Settle the previous record and lease the next one
@@ -361,15 +419,21 @@ async def asyncio(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchNextMode | Unset): The mode of a new group (`ordered` if omitted). An existing
             group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         idempotency_key (str | Unset): A retry with the same key gets the same records while they
             are leased. Without a key, the records of a lost response return when their lease expires.
             Use a new key for each fetch.
@@ -389,11 +453,15 @@ async def asyncio(
             client=client,
             done=done,
             failed=failed,
+            released=released,
             delay=delay,
             reason=reason,
+            park=park,
             wait=wait,
             mode=mode,
             from_=from_,
+            create=create,
+            member=member,
             idempotency_key=idempotency_key,
         )
     ).parsed

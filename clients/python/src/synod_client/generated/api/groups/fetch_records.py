@@ -17,11 +17,15 @@ def _get_kwargs(
     *,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchRecordsMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     limit: int | Unset = 10,
     max_bytes: int | Unset = 1048576,
     idempotency_key: str | Unset = UNSET,
@@ -36,9 +40,13 @@ def _get_kwargs(
 
     params["failed"] = failed
 
+    params["released"] = released
+
     params["delay"] = delay
 
     params["reason"] = reason
+
+    params["park"] = park
 
     params["wait"] = wait
 
@@ -49,6 +57,10 @@ def _get_kwargs(
     params["mode"] = json_mode
 
     params["from"] = from_
+
+    params["create"] = create
+
+    params["member"] = member
 
     params["limit"] = limit
 
@@ -150,11 +162,15 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchRecordsMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     limit: int | Unset = 10,
     max_bytes: int | Unset = 1048576,
     idempotency_key: str | Unset = UNSET,
@@ -171,15 +187,21 @@ def sync_detailed(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchRecordsMode | Unset): The mode of a new group (`ordered` if omitted). An
             existing group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         limit (int | Unset): The maximum number of records. Default: 10.
         max_bytes (int | Unset): The maximum size of the keys and values. The first record is
             returned even if it is larger. Default: 1048576.
@@ -200,11 +222,15 @@ def sync_detailed(
         group=group,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         limit=limit,
         max_bytes=max_bytes,
         idempotency_key=idempotency_key,
@@ -224,11 +250,15 @@ def sync(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchRecordsMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     limit: int | Unset = 10,
     max_bytes: int | Unset = 1048576,
     idempotency_key: str | Unset = UNSET,
@@ -245,15 +275,21 @@ def sync(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchRecordsMode | Unset): The mode of a new group (`ordered` if omitted). An
             existing group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         limit (int | Unset): The maximum number of records. Default: 10.
         max_bytes (int | Unset): The maximum size of the keys and values. The first record is
             returned even if it is larger. Default: 1048576.
@@ -275,11 +311,15 @@ def sync(
         client=client,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         limit=limit,
         max_bytes=max_bytes,
         idempotency_key=idempotency_key,
@@ -293,11 +333,15 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchRecordsMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     limit: int | Unset = 10,
     max_bytes: int | Unset = 1048576,
     idempotency_key: str | Unset = UNSET,
@@ -314,15 +358,21 @@ async def asyncio_detailed(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchRecordsMode | Unset): The mode of a new group (`ordered` if omitted). An
             existing group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         limit (int | Unset): The maximum number of records. Default: 10.
         max_bytes (int | Unset): The maximum size of the keys and values. The first record is
             returned even if it is larger. Default: 1048576.
@@ -343,11 +393,15 @@ async def asyncio_detailed(
         group=group,
         done=done,
         failed=failed,
+        released=released,
         delay=delay,
         reason=reason,
+        park=park,
         wait=wait,
         mode=mode,
         from_=from_,
+        create=create,
+        member=member,
         limit=limit,
         max_bytes=max_bytes,
         idempotency_key=idempotency_key,
@@ -365,11 +419,15 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     done: str | Unset = UNSET,
     failed: str | Unset = UNSET,
+    released: str | Unset = UNSET,
     delay: str | Unset = UNSET,
     reason: str | Unset = UNSET,
+    park: bool | Unset = UNSET,
     wait: str | Unset = UNSET,
     mode: FetchRecordsMode | Unset = UNSET,
     from_: str | Unset = UNSET,
+    create: bool | Unset = UNSET,
+    member: str | Unset = UNSET,
     limit: int | Unset = 10,
     max_bytes: int | Unset = 1048576,
     idempotency_key: str | Unset = UNSET,
@@ -386,15 +444,21 @@ async def asyncio(
         done (str | Unset): An earlier delivery whose remaining records were processed. May be
             empty.
         failed (str | Unset): An earlier delivery whose remaining records failed. May be empty.
-        delay (str | Unset): With `failed`: the time until the next attempt, at most 12 hours.
-            Default: the group’s backoff. Example: 10s.
-        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+        released (str | Unset): An earlier delivery whose remaining records are given back without
+            counting an attempt. May be empty.
+        delay (str | Unset): The time until the next attempt, at most 12 hours. Default: the
+            group’s backoff for `failed`, and `1s` for `released`. Example: 10s.
+        reason (str | Unset): Shown to operators. The broker keeps the first 200 bytes.
+        park (bool | Unset): Another attempt cannot help: park the record at once.
         wait (str | Unset): How long to wait for a record. Default: `20s`. At most `60s`. Example:
             20s.
         mode (FetchRecordsMode | Unset): The mode of a new group (`ordered` if omitted). An
             existing group with another mode is an error. Example: queue.
         from_ (str | Unset): Where a new group starts: `earliest` (the default), `latest`, or any
             other start position of a read. An existing group ignores it.
+        create (bool | Unset): With `false`, a missing group is an error, and is not created.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         limit (int | Unset): The maximum number of records. Default: 10.
         max_bytes (int | Unset): The maximum size of the keys and values. The first record is
             returned even if it is larger. Default: 1048576.
@@ -417,11 +481,15 @@ async def asyncio(
             client=client,
             done=done,
             failed=failed,
+            released=released,
             delay=delay,
             reason=reason,
+            park=park,
             wait=wait,
             mode=mode,
             from_=from_,
+            create=create,
+            member=member,
             limit=limit,
             max_bytes=max_bytes,
             idempotency_key=idempotency_key,

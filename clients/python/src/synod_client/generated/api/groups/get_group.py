@@ -98,8 +98,8 @@ def sync_detailed(
 ) -> Response[GroupStatus | Problem]:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
-    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+     `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`,
+    or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -133,8 +133,8 @@ def sync(
 ) -> GroupStatus | Problem | None:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
-    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+     `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`,
+    or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -163,8 +163,8 @@ async def asyncio_detailed(
 ) -> Response[GroupStatus | Problem]:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
-    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+     `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`,
+    or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -196,8 +196,8 @@ async def asyncio(
 ) -> GroupStatus | Problem | None:
     """Show a consumer group with its lag, members and partitions
 
-     If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs
-    `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+     `verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`,
+    or `manage:{topic}`, or `observe`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

@@ -5,6 +5,7 @@ import httpx
 
 from ...client import AuthenticatedClient, Client
 from ...models.group_list import GroupList
+from ...models.list_groups_sort import ListGroupsSort
 from ...models.problem import Problem
 from ...types import UNSET, Response, Unset
 
@@ -14,6 +15,7 @@ def _get_kwargs(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListGroupsSort | Unset = UNSET,
 ) -> dict[str, Any]:
 
     params: dict[str, Any] = {}
@@ -23,6 +25,12 @@ def _get_kwargs(
     params["limit"] = limit
 
     params["pageToken"] = page_token
+
+    json_sort: str | Unset = UNSET
+    if not isinstance(sort, Unset):
+        json_sort = sort.value
+
+    params["sort"] = json_sort
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -95,6 +103,7 @@ def sync_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListGroupsSort | Unset = UNSET,
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of all topics
 
@@ -105,6 +114,8 @@ def sync_detailed(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListGroupsSort | Unset): `state` puts the worst groups first, and adds `totals`. A
+            group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -118,6 +129,7 @@ def sync_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     )
 
     response = client.get_httpx_client().request(
@@ -133,6 +145,7 @@ def sync(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListGroupsSort | Unset = UNSET,
 ) -> GroupList | Problem | None:
     """List the consumer groups of all topics
 
@@ -143,6 +156,8 @@ def sync(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListGroupsSort | Unset): `state` puts the worst groups first, and adds `totals`. A
+            group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -157,6 +172,7 @@ def sync(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     ).parsed
 
 
@@ -166,6 +182,7 @@ async def asyncio_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListGroupsSort | Unset = UNSET,
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of all topics
 
@@ -176,6 +193,8 @@ async def asyncio_detailed(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListGroupsSort | Unset): `state` puts the worst groups first, and adds `totals`. A
+            group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -189,6 +208,7 @@ async def asyncio_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     )
 
     response = await client.get_async_httpx_client().request(**kwargs)
@@ -202,6 +222,7 @@ async def asyncio(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListGroupsSort | Unset = UNSET,
 ) -> GroupList | Problem | None:
     """List the consumer groups of all topics
 
@@ -212,6 +233,8 @@ async def asyncio(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListGroupsSort | Unset): `state` puts the worst groups first, and adds `totals`. A
+            group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -227,5 +250,6 @@ async def asyncio(
             prefix=prefix,
             limit=limit,
             page_token=page_token,
+            sort=sort,
         )
     ).parsed

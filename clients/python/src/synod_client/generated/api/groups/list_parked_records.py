@@ -5,8 +5,8 @@ from urllib.parse import quote
 import httpx
 
 from ...client import AuthenticatedClient, Client
-from ...models.parked_record_list import ParkedRecordList
 from ...models.problem import Problem
+from ...models.unfinished_record_list import UnfinishedRecordList
 from ...types import UNSET, Response, Unset
 
 
@@ -40,9 +40,9 @@ def _get_kwargs(
 
 def _parse_response(
     *, client: AuthenticatedClient | Client, response: httpx.Response
-) -> ParkedRecordList | Problem:
+) -> Problem | UnfinishedRecordList:
     if response.status_code == 200:
-        response_200 = ParkedRecordList.from_dict(response.json())
+        response_200 = UnfinishedRecordList.from_dict(response.json())
 
         return response_200
 
@@ -93,7 +93,7 @@ def _parse_response(
 
 def _build_response(
     *, client: AuthenticatedClient | Client, response: httpx.Response
-) -> Response[ParkedRecordList | Problem]:
+) -> Response[Problem | UnfinishedRecordList]:
     return Response(
         status_code=HTTPStatus(response.status_code),
         content=response.content,
@@ -109,11 +109,11 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
-) -> Response[ParkedRecordList | Problem]:
-    """List the records that have used up their attempts
+) -> Response[Problem | UnfinishedRecordList]:
+    """List the parked records
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
-    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+     Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -126,7 +126,7 @@ def sync_detailed(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Response[ParkedRecordList | Problem]
+        Response[Problem | UnfinishedRecordList]
     """
 
     kwargs = _get_kwargs(
@@ -150,11 +150,11 @@ def sync(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
-) -> ParkedRecordList | Problem | None:
-    """List the records that have used up their attempts
+) -> Problem | UnfinishedRecordList | None:
+    """List the parked records
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
-    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+     Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -167,7 +167,7 @@ def sync(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        ParkedRecordList | Problem
+        Problem | UnfinishedRecordList
     """
 
     return sync_detailed(
@@ -186,11 +186,11 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
-) -> Response[ParkedRecordList | Problem]:
-    """List the records that have used up their attempts
+) -> Response[Problem | UnfinishedRecordList]:
+    """List the parked records
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
-    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+     Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -203,7 +203,7 @@ async def asyncio_detailed(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        Response[ParkedRecordList | Problem]
+        Response[Problem | UnfinishedRecordList]
     """
 
     kwargs = _get_kwargs(
@@ -225,11 +225,11 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
-) -> ParkedRecordList | Problem | None:
-    """List the records that have used up their attempts
+) -> Problem | UnfinishedRecordList | None:
+    """List the parked records
 
-     Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs
-    `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+     Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -242,7 +242,7 @@ async def asyncio(
         httpx.TimeoutException: If the request takes longer than Client.timeout.
 
     Returns:
-        ParkedRecordList | Problem
+        Problem | UnfinishedRecordList
     """
 
     return (

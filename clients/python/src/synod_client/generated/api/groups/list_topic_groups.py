@@ -6,6 +6,7 @@ import httpx
 
 from ...client import AuthenticatedClient, Client
 from ...models.group_list import GroupList
+from ...models.list_topic_groups_sort import ListTopicGroupsSort
 from ...models.problem import Problem
 from ...types import UNSET, Response, Unset
 
@@ -16,6 +17,7 @@ def _get_kwargs(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListTopicGroupsSort | Unset = UNSET,
 ) -> dict[str, Any]:
 
     params: dict[str, Any] = {}
@@ -25,6 +27,12 @@ def _get_kwargs(
     params["limit"] = limit
 
     params["pageToken"] = page_token
+
+    json_sort: str | Unset = UNSET
+    if not isinstance(sort, Unset):
+        json_sort = sort.value
+
+    params["sort"] = json_sort
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -110,6 +118,7 @@ def sync_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListTopicGroupsSort | Unset = UNSET,
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of a topic
 
@@ -121,6 +130,8 @@ def sync_detailed(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListTopicGroupsSort | Unset): `state` puts the worst groups first, and adds
+            `totals`. A group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -135,6 +146,7 @@ def sync_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     )
 
     response = client.get_httpx_client().request(
@@ -151,6 +163,7 @@ def sync(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListTopicGroupsSort | Unset = UNSET,
 ) -> GroupList | Problem | None:
     """List the consumer groups of a topic
 
@@ -162,6 +175,8 @@ def sync(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListTopicGroupsSort | Unset): `state` puts the worst groups first, and adds
+            `totals`. A group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -177,6 +192,7 @@ def sync(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     ).parsed
 
 
@@ -187,6 +203,7 @@ async def asyncio_detailed(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListTopicGroupsSort | Unset = UNSET,
 ) -> Response[GroupList | Problem]:
     """List the consumer groups of a topic
 
@@ -198,6 +215,8 @@ async def asyncio_detailed(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListTopicGroupsSort | Unset): `state` puts the worst groups first, and adds
+            `totals`. A group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -212,6 +231,7 @@ async def asyncio_detailed(
         prefix=prefix,
         limit=limit,
         page_token=page_token,
+        sort=sort,
     )
 
     response = await client.get_async_httpx_client().request(**kwargs)
@@ -226,6 +246,7 @@ async def asyncio(
     prefix: str | Unset = UNSET,
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
+    sort: ListTopicGroupsSort | Unset = UNSET,
 ) -> GroupList | Problem | None:
     """List the consumer groups of a topic
 
@@ -237,6 +258,8 @@ async def asyncio(
         prefix (str | Unset): List only names with this prefix.
         limit (int | Unset): The maximum number of items. Default: 100.
         page_token (str | Unset): The `nextPageToken` of the previous page.
+        sort (ListTopicGroupsSort | Unset): `state` puts the worst groups first, and adds
+            `totals`. A group whose state changes can move to another page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -253,5 +276,6 @@ async def asyncio(
             prefix=prefix,
             limit=limit,
             page_token=page_token,
+            sort=sort,
         )
     ).parsed

@@ -105,7 +105,8 @@ def sync_detailed(
     Args:
         topic (str): The name of a topic. Example: orders.
         group (str): The name of a consumer group. Example: mailer.
-        member (str): The name of a member of an ordered group. Example: worker-1.
+        member (str): The name of a worker. In an ordered group it identifies the member, and in a
+            queue it is only shown. Example: worker-1.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -143,7 +144,8 @@ def sync(
     Args:
         topic (str): The name of a topic. Example: orders.
         group (str): The name of a consumer group. Example: mailer.
-        member (str): The name of a member of an ordered group. Example: worker-1.
+        member (str): The name of a worker. In an ordered group it identifies the member, and in a
+            queue it is only shown. Example: worker-1.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -176,7 +178,8 @@ async def asyncio_detailed(
     Args:
         topic (str): The name of a topic. Example: orders.
         group (str): The name of a consumer group. Example: mailer.
-        member (str): The name of a member of an ordered group. Example: worker-1.
+        member (str): The name of a worker. In an ordered group it identifies the member, and in a
+            queue it is only shown. Example: worker-1.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -212,7 +215,8 @@ async def asyncio(
     Args:
         topic (str): The name of a topic. Example: orders.
         group (str): The name of a consumer group. Example: mailer.
-        member (str): The name of a member of an ordered group. Example: worker-1.
+        member (str): The name of a worker. In an ordered group it identifies the member, and in a
+            queue it is only shown. Example: worker-1.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -118,9 +118,9 @@ def sync_detailed(
 ) -> Response[Problem | Settled]:
     """Report the outcome of leased records, or extend their lease
 
-     `done` still counts after the lease has expired, unless another worker has received the record. In
-    an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB. Needs `read:{topic}` and `join:{group}`.
+     `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has
+    received the record. In an ordered group, `done` counts only up to the first record that is not
+    done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -157,9 +157,9 @@ def sync(
 ) -> Problem | Settled | None:
     """Report the outcome of leased records, or extend their lease
 
-     `done` still counts after the lease has expired, unless another worker has received the record. In
-    an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB. Needs `read:{topic}` and `join:{group}`.
+     `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has
+    received the record. In an ordered group, `done` counts only up to the first record that is not
+    done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -191,9 +191,9 @@ async def asyncio_detailed(
 ) -> Response[Problem | Settled]:
     """Report the outcome of leased records, or extend their lease
 
-     `done` still counts after the lease has expired, unless another worker has received the record. In
-    an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB. Needs `read:{topic}` and `join:{group}`.
+     `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has
+    received the record. In an ordered group, `done` counts only up to the first record that is not
+    done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -228,9 +228,9 @@ async def asyncio(
 ) -> Problem | Settled | None:
     """Report the outcome of leased records, or extend their lease
 
-     `done` still counts after the lease has expired, unless another worker has received the record. In
-    an ordered group, it counts only up to the first record that is not done. The body is limited to 64
-    KiB. Needs `read:{topic}` and `join:{group}`.
+     `done`, and in a queue `extend`, still count after the lease has expired, unless another worker has
+    received the record. In an ordered group, `done` counts only up to the first record that is not
+    done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

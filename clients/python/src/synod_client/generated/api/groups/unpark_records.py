@@ -118,8 +118,8 @@ def sync_detailed(
 ) -> Response[Problem | Unparked]:
     """Replay or dismiss parked records
 
-     Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order. Needs `manage:{topic}`.
+     Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -156,8 +156,8 @@ def sync(
 ) -> Problem | Unparked | None:
     """Replay or dismiss parked records
 
-     Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order. Needs `manage:{topic}`.
+     Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -189,8 +189,8 @@ async def asyncio_detailed(
 ) -> Response[Problem | Unparked]:
     """Replay or dismiss parked records
 
-     Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order. Needs `manage:{topic}`.
+     Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -225,8 +225,8 @@ async def asyncio(
 ) -> Problem | Unparked | None:
     """Replay or dismiss parked records
 
-     Ignores records that are not parked. Only a queue can replay records: in an ordered group they would
-    arrive out of order. Needs `manage:{topic}`.
+     Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs
+    `manage:{topic}`.
 
     Args:
         topic (str): The name of a topic. Example: orders.

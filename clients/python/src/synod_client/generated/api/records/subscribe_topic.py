@@ -217,7 +217,8 @@ def sync_detailed(
         group (str | Unset): The name of a consumer group. Example: mailer.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
             record is leased to one worker at a time.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -301,7 +302,8 @@ def sync(
         group (str | Unset): The name of a consumer group. Example: mailer.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
             record is leased to one worker at a time.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -380,7 +382,8 @@ async def asyncio_detailed(
         group (str | Unset): The name of a consumer group. Example: mailer.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
             record is leased to one worker at a time.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -462,7 +465,8 @@ async def asyncio(
         group (str | Unset): The name of a consumer group. Example: mailer.
         mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
             record is leased to one worker at a time.
-        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        member (str | Unset): The name of a worker. In an ordered group it identifies the member,
+            and in a queue it is only shown. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.

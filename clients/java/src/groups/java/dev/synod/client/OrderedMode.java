@@ -44,8 +44,8 @@ final class OrderedMode implements ConsumerMode {
   private enum State {
     OWNED,
     REVOKING,
-    /** A failure or release is on its way, and will end the fence. */
-    FAILING,
+    /** A failure or a release of a record or the partition is on its way, and will end the fence. */
+    ENDING,
     /** The connection or the member's lease has ended, but the partition may come back. */
     SUSPENDED,
     GONE
@@ -188,7 +188,9 @@ final class OrderedMode implements ConsumerMode {
     if (isNext) {
       partition.nextOffset = Math.max(partition.nextOffset, first.offset() + 1);
     }
-    partition.advancedAtMs = nowMs;
+    if (first.isDone()) {
+      partition.advancedAtMs = nowMs;
+    }
     flush(partition, committedOffset);
     if (isNext && first.isAborted() && partition.state == State.GONE) {
       warnings.late(Lease.idsOf(leases), MOVED);
@@ -299,7 +301,7 @@ final class OrderedMode implements ConsumerMode {
     } else {
       link.send(Session.frame("ack", "failed", List.of(first.outcome.failureOf(first.id, partition.fence))));
     }
-    partition.state = State.FAILING;
+    partition.state = State.ENDING;
     discardBuffer(partition);
     // No interrupt: the handler of a batch has caused this itself, and may be cleaning up.
     while (partition.open.size() > 1) {
@@ -318,7 +320,9 @@ final class OrderedMode implements ConsumerMode {
     partition.state = State.REVOKING;
     if (partition.handlerCount == 0) {
       link.send(Session.frame("release", "partitions", List.of(Frames.object("partition", partition.index, "fence", partition.fence))));
-      end(partition, "its partition was released");
+      // Until `revoked`, the last commit may not have arrived.
+      partition.state = State.ENDING;
+      discardBuffer(partition);
     }
   }
 

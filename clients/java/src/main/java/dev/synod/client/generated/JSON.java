@@ -124,11 +124,13 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedIssuer.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ChangedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Cluster.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterDev.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ClusterHealth.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ControllerEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreatedKey.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.CreditFrame.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.DrainFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EndFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ErrorFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.EventsFrame.CustomTypeAdapterFactory());
@@ -140,6 +142,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupChange.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupConfig.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupConfigChange.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupError.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupErrorList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupInfo.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupLag.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupLagSample.CustomTypeAdapterFactory());
@@ -154,6 +158,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSpec.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupStatus.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupSummary.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupTotals.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.GroupVerdict.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Health.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HealthCertificate.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.HealthCondition.CustomTypeAdapterFactory());
@@ -179,16 +185,16 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LeasedRecord.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Limits.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.LimitsChange.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ListedHeader.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Offsets.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Operation.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.OperationEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.OperationList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Page.CustomTypeAdapterFactory());
-        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ParkedRecord.CustomTypeAdapterFactory());
-        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.ParkedRecordList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Partition.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PartitionAssignment.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PartitionClaim.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PauseFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Paxos.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PaxosEvent.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.PaxosStep.CustomTypeAdapterFactory());
@@ -206,7 +212,9 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RebalancePlanMovesInner.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Receipt.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Record.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordAction.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordInput.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordsChanged.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecordsFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Recovery.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RecoveryMetadata.CustomTypeAdapterFactory());
@@ -222,6 +230,7 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RevokedFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RevokingFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RuleOutcome.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.RunningRecord.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SeekFrame.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SessionCredit.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.SessionGroup.CustomTypeAdapterFactory());
@@ -262,6 +271,8 @@ public class JSON {
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.TopicTotals.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Trim.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Trimmed.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.UnfinishedRecord.CustomTypeAdapterFactory());
+        gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.UnfinishedRecordList.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Unpark.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.Unparked.CustomTypeAdapterFactory());
         gsonBuilder.registerTypeAdapterFactory(new dev.synod.client.generated.model.UnsubscribeFrame.CustomTypeAdapterFactory());

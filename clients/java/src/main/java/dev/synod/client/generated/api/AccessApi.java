@@ -1681,7 +1681,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1748,7 +1748,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1770,7 +1770,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1794,7 +1794,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged in. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1818,7 +1818,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
@@ -1883,7 +1883,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
@@ -1903,7 +1903,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>
@@ -1925,7 +1925,7 @@ public class AccessApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod&#x60;, or &#x60;synod&#x60; on localhost without TLS. <br>  </td></tr>
+        <tr><td> 204 </td><td> Logged out. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Set-Cookie - &#x60;__Host-synod-&#x60; and the start of the cluster’s id. On localhost without TLS, it has no &#x60;__Host-&#x60;. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;invalid-config&#x60; </td><td>  -  </td></tr>

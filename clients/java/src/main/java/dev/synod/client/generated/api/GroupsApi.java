@@ -29,6 +29,7 @@ import java.io.IOException;
 
 import dev.synod.client.generated.model.Fetched;
 import dev.synod.client.generated.model.GroupChange;
+import dev.synod.client.generated.model.GroupErrorList;
 import dev.synod.client.generated.model.GroupInfo;
 import dev.synod.client.generated.model.GroupLag;
 import dev.synod.client.generated.model.GroupList;
@@ -36,10 +37,12 @@ import dev.synod.client.generated.model.GroupSeek;
 import dev.synod.client.generated.model.GroupSeekResult;
 import dev.synod.client.generated.model.GroupSpec;
 import dev.synod.client.generated.model.GroupStatus;
-import dev.synod.client.generated.model.ParkedRecordList;
 import dev.synod.client.generated.model.Problem;
+import dev.synod.client.generated.model.RecordAction;
+import dev.synod.client.generated.model.RecordsChanged;
 import dev.synod.client.generated.model.Settled;
 import dev.synod.client.generated.model.Settlement;
+import dev.synod.client.generated.model.UnfinishedRecordList;
 import dev.synod.client.generated.model.Unpark;
 import dev.synod.client.generated.model.Unparked;
 
@@ -292,6 +295,198 @@ public class GroupsApi {
 
         okhttp3.Call localVarCall = alterGroupValidateBeforeCall(topic, group, groupChange, ifMatch, _callback);
         Type localVarReturnType = new TypeToken<GroupInfo>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for changeGroupRecords
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param recordAction  (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call changeGroupRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull RecordAction recordAction, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = recordAction;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/groups/{group}/records"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()))
+            .replace("{" + "group" + "}", localVarApiClient.escapeString(group.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+            "application/json"
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "POST", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call changeGroupRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull RecordAction recordAction, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling changeGroupRecords(Async)");
+        }
+
+        // verify the required parameter 'group' is set
+        if (group == null) {
+            throw new ApiException("Missing the required parameter 'group' when calling changeGroupRecords(Async)");
+        }
+
+        // verify the required parameter 'recordAction' is set
+        if (recordAction == null) {
+            throw new ApiException("Missing the required parameter 'recordAction' when calling changeGroupRecords(Async)");
+        }
+
+        return changeGroupRecordsCall(topic, group, recordAction, _callback);
+
+    }
+
+    /**
+     * Retry, park, replay or dismiss records
+     * Name the &#x60;records&#x60;, or select all in a &#x60;state&#x60;, or those in a &#x60;state&#x60; with an &#x60;error&#x60;. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param recordAction  (required)
+     * @return RecordsChanged
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public RecordsChanged changeGroupRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull RecordAction recordAction) throws ApiException {
+        ApiResponse<RecordsChanged> localVarResp = changeGroupRecordsWithHttpInfo(topic, group, recordAction);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Retry, park, replay or dismiss records
+     * Name the &#x60;records&#x60;, or select all in a &#x60;state&#x60;, or those in a &#x60;state&#x60; with an &#x60;error&#x60;. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param recordAction  (required)
+     * @return ApiResponse&lt;RecordsChanged&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<RecordsChanged> changeGroupRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull RecordAction recordAction) throws ApiException {
+        okhttp3.Call localVarCall = changeGroupRecordsValidateBeforeCall(topic, group, recordAction, null);
+        Type localVarReturnType = new TypeToken<RecordsChanged>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Retry, park, replay or dismiss records (asynchronously)
+     * Name the &#x60;records&#x60;, or select all in a &#x60;state&#x60;, or those in a &#x60;state&#x60; with an &#x60;error&#x60;. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param recordAction  (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> Done. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call changeGroupRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull RecordAction recordAction, final ApiCallback<RecordsChanged> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = changeGroupRecordsValidateBeforeCall(topic, group, recordAction, _callback);
+        Type localVarReturnType = new TypeToken<RecordsChanged>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -686,11 +881,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
@@ -699,8 +898,8 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
-        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Topic-Id - Changes if the topic is created again, here or in another cluster, which reuses its offsets. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
+        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -714,7 +913,7 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call fetchNextCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call fetchNextCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -749,12 +948,20 @@ public class GroupsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("failed", failed));
         }
 
+        if (released != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("released", released));
+        }
+
         if (delay != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("delay", delay));
         }
 
         if (reason != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("reason", reason));
+        }
+
+        if (park != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("park", park));
         }
 
         if (wait != null) {
@@ -767,6 +974,14 @@ public class GroupsApi {
 
         if (from != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("from", from));
+        }
+
+        if (create != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("create", create));
+        }
+
+        if (member != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("member", member));
         }
 
         final String[] localVarAccepts = {
@@ -795,7 +1010,7 @@ public class GroupsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call fetchNextValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call fetchNextValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling fetchNext(Async)");
@@ -806,7 +1021,7 @@ public class GroupsApi {
             throw new ApiException("Missing the required parameter 'group' when calling fetchNext(Async)");
         }
 
-        return fetchNextCall(topic, group, done, failed, delay, reason, wait, mode, from, idempotencyKey, _callback);
+        return fetchNextCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, idempotencyKey, _callback);
 
     }
 
@@ -817,11 +1032,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
      * @return byte[]
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -829,8 +1048,8 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
-        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Topic-Id - Changes if the topic is created again, here or in another cluster, which reuses its offsets. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
+        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -844,8 +1063,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public byte[] fetchNext(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
-        ApiResponse<byte[]> localVarResp = fetchNextWithHttpInfo(topic, group, done, failed, delay, reason, wait, mode, from, idempotencyKey);
+    public byte[] fetchNext(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
+        ApiResponse<byte[]> localVarResp = fetchNextWithHttpInfo(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, idempotencyKey);
         return localVarResp.getData();
     }
 
@@ -856,11 +1075,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
      * @return ApiResponse&lt;byte[]&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -868,8 +1091,8 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
-        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Topic-Id - Changes if the topic is created again, here or in another cluster, which reuses its offsets. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
+        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -883,8 +1106,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<byte[]> fetchNextWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
-        okhttp3.Call localVarCall = fetchNextValidateBeforeCall(topic, group, done, failed, delay, reason, wait, mode, from, idempotencyKey, null);
+    public ApiResponse<byte[]> fetchNextWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
+        okhttp3.Call localVarCall = fetchNextValidateBeforeCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, idempotencyKey, null);
         Type localVarReturnType = new TypeToken<byte[]>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -896,11 +1119,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -909,8 +1136,8 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
-        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The value, with the producer’s content type. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Attempt - Counts the attempts to process this record, starting at 1. <br>  * Synod-Source - Identifies the group and partition, to deduplicate outputs. Only a seek changes it. <br>  * Synod-Topic-Id - Changes if the topic is created again, here or in another cluster, which reuses its offsets. <br>  * Synod-Fence - Grows whenever a partition of an ordered group changes hands. <br>  * Record-Offset -  <br>  * Record-Partition -  <br>  * Record-Timestamp -  <br>  * Record-Key - Percent-encoded. <br>  * Record-Key-Base64 - Replaces Record-Key if the key is not UTF-8. <br>  * Record-Headers-Base64 - Record headers whose values HTTP cannot carry, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. <br>  * Record-Tombstone - &#x60;true&#x60; if the record has no value. <br>  </td></tr>
+        <tr><td> 204 </td><td> The group had no record to deliver. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -924,9 +1151,9 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call fetchNextAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<byte[]> _callback) throws ApiException {
+    public okhttp3.Call fetchNextAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<byte[]> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = fetchNextValidateBeforeCall(topic, group, done, failed, delay, reason, wait, mode, from, idempotencyKey, _callback);
+        okhttp3.Call localVarCall = fetchNextValidateBeforeCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, idempotencyKey, _callback);
         Type localVarReturnType = new TypeToken<byte[]>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -937,11 +1164,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param limit The maximum number of records. (optional, default to 10)
      * @param maxBytes The maximum size of the keys and values. The first record is returned even if it is larger. (optional, default to 1048576)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
@@ -952,7 +1183,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -966,7 +1197,7 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call fetchRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call fetchRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -1001,12 +1232,20 @@ public class GroupsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("failed", failed));
         }
 
+        if (released != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("released", released));
+        }
+
         if (delay != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("delay", delay));
         }
 
         if (reason != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("reason", reason));
+        }
+
+        if (park != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("park", park));
         }
 
         if (wait != null) {
@@ -1019,6 +1258,14 @@ public class GroupsApi {
 
         if (from != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("from", from));
+        }
+
+        if (create != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("create", create));
+        }
+
+        if (member != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("member", member));
         }
 
         if (limit != null) {
@@ -1055,7 +1302,7 @@ public class GroupsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call fetchRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call fetchRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling fetchRecords(Async)");
@@ -1066,7 +1313,7 @@ public class GroupsApi {
             throw new ApiException("Missing the required parameter 'group' when calling fetchRecords(Async)");
         }
 
-        return fetchRecordsCall(topic, group, done, failed, delay, reason, wait, mode, from, limit, maxBytes, idempotencyKey, _callback);
+        return fetchRecordsCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, limit, maxBytes, idempotencyKey, _callback);
 
     }
 
@@ -1077,11 +1324,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param limit The maximum number of records. (optional, default to 10)
      * @param maxBytes The maximum size of the keys and values. The first record is returned even if it is larger. (optional, default to 1048576)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
@@ -1091,7 +1342,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1105,8 +1356,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Fetched fetchRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
-        ApiResponse<Fetched> localVarResp = fetchRecordsWithHttpInfo(topic, group, done, failed, delay, reason, wait, mode, from, limit, maxBytes, idempotencyKey);
+    public Fetched fetchRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
+        ApiResponse<Fetched> localVarResp = fetchRecordsWithHttpInfo(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, limit, maxBytes, idempotencyKey);
         return localVarResp.getData();
     }
 
@@ -1117,11 +1368,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param limit The maximum number of records. (optional, default to 10)
      * @param maxBytes The maximum size of the keys and values. The first record is returned even if it is larger. (optional, default to 1048576)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
@@ -1131,7 +1386,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1145,8 +1400,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Fetched> fetchRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
-        okhttp3.Call localVarCall = fetchRecordsValidateBeforeCall(topic, group, done, failed, delay, reason, wait, mode, from, limit, maxBytes, idempotencyKey, null);
+    public ApiResponse<Fetched> fetchRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey) throws ApiException {
+        okhttp3.Call localVarCall = fetchRecordsValidateBeforeCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, limit, maxBytes, idempotencyKey, null);
         Type localVarReturnType = new TypeToken<Fetched>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -1158,11 +1413,15 @@ public class GroupsApi {
      * @param group The name of a consumer group. (required)
      * @param done An earlier delivery whose remaining records were processed. May be empty. (optional)
      * @param failed An earlier delivery whose remaining records failed. May be empty. (optional)
-     * @param delay With &#x60;failed&#x60;: the time until the next attempt, at most 12 hours. Default: the group’s backoff. (optional)
-     * @param reason Shown if the record is parked. The broker keeps the first 200 bytes. (optional)
+     * @param released An earlier delivery whose remaining records are given back without counting an attempt. May be empty. (optional)
+     * @param delay The time until the next attempt, at most 12 hours. Default: the group’s backoff for &#x60;failed&#x60;, and &#x60;1s&#x60; for &#x60;released&#x60;. (optional)
+     * @param reason Shown to operators. The broker keeps the first 200 bytes. (optional)
+     * @param park Another attempt cannot help: park the record at once. (optional)
      * @param wait How long to wait for a record. Default: &#x60;20s&#x60;. At most &#x60;60s&#x60;. (optional)
      * @param mode The mode of a new group (&#x60;ordered&#x60; if omitted). An existing group with another mode is an error. (optional)
      * @param from Where a new group starts: &#x60;earliest&#x60; (the default), &#x60;latest&#x60;, or any other start position of a read. An existing group ignores it. (optional)
+     * @param create With &#x60;false&#x60;, a missing group is an error, and is not created. (optional)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (optional)
      * @param limit The maximum number of records. (optional, default to 10)
      * @param maxBytes The maximum size of the keys and values. The first record is returned even if it is larger. (optional, default to 1048576)
      * @param idempotencyKey A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. (optional)
@@ -1173,7 +1432,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. <br>  </td></tr>
+        <tr><td> 200 </td><td> The records. If there are none, &#x60;why&#x60; replaces &#x60;delivery&#x60;. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Synod-Lost - The first 100 records of &#x60;done&#x60; and &#x60;failed&#x60; that the worker no longer held, as &#x60;0@17,0@18&#x60;. <br>  * Synod-Delivery - An opaque token for records that were leased together. At most 200 characters. <br>  * Synod-Lease-Ms - The time that is left to settle the records or to extend their lease. <br>  * Synod-Why - The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60;, &#x60;invalid-delivery&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1187,9 +1446,9 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call fetchRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<Fetched> _callback) throws ApiException {
+    public okhttp3.Call fetchRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable String done, @javax.annotation.Nullable String failed, @javax.annotation.Nullable String released, @javax.annotation.Nullable String delay, @javax.annotation.Nullable String reason, @javax.annotation.Nullable Boolean park, @javax.annotation.Nullable String wait, @javax.annotation.Nullable String mode, @javax.annotation.Nullable String from, @javax.annotation.Nullable Boolean create, @javax.annotation.Nullable String member, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String idempotencyKey, final ApiCallback<Fetched> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = fetchRecordsValidateBeforeCall(topic, group, done, failed, delay, reason, wait, mode, from, limit, maxBytes, idempotencyKey, _callback);
+        okhttp3.Call localVarCall = fetchRecordsValidateBeforeCall(topic, group, done, failed, released, delay, reason, park, wait, mode, from, create, member, limit, maxBytes, idempotencyKey, _callback);
         Type localVarReturnType = new TypeToken<Fetched>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -1282,7 +1541,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * &#x60;verdict&#x60; says whether the group needs attention, and why. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @return GroupStatus
@@ -1310,7 +1569,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * &#x60;verdict&#x60; says whether the group needs attention, and why. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @return ApiResponse&lt;GroupStatus&gt;
@@ -1339,7 +1598,7 @@ public class GroupsApi {
 
     /**
      * Show a consumer group with its lag, members and partitions (asynchronously)
-     * If a group makes no progress, look at &#x60;paused&#x60;, &#x60;blockedBy&#x60;, and &#x60;stuck&#x60; in its partitions. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * &#x60;verdict&#x60; says whether the group needs attention, and why. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param _callback The callback to be executed when the API call finishes
@@ -1543,10 +1802,409 @@ public class GroupsApi {
         return localVarCall;
     }
     /**
+     * Build call for listGroupErrors
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The errors. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listGroupErrorsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/groups/{group}/errors"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()))
+            .replace("{" + "group" + "}", localVarApiClient.escapeString(group.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (state != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("state", state));
+        }
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call listGroupErrorsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling listGroupErrors(Async)");
+        }
+
+        // verify the required parameter 'group' is set
+        if (group == null) {
+            throw new ApiException("Missing the required parameter 'group' when calling listGroupErrors(Async)");
+        }
+
+        // verify the required parameter 'state' is set
+        if (state == null) {
+            throw new ApiException("Missing the required parameter 'state' when calling listGroupErrors(Async)");
+        }
+
+        return listGroupErrorsCall(topic, group, state, _callback);
+
+    }
+
+    /**
+     * Count the running, waiting or parked records by their last error
+     * Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @return GroupErrorList
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The errors. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public GroupErrorList listGroupErrors(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state) throws ApiException {
+        ApiResponse<GroupErrorList> localVarResp = listGroupErrorsWithHttpInfo(topic, group, state);
+        return localVarResp.getData();
+    }
+
+    /**
+     * Count the running, waiting or parked records by their last error
+     * Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @return ApiResponse&lt;GroupErrorList&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The errors. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<GroupErrorList> listGroupErrorsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state) throws ApiException {
+        okhttp3.Call localVarCall = listGroupErrorsValidateBeforeCall(topic, group, state, null);
+        Type localVarReturnType = new TypeToken<GroupErrorList>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * Count the running, waiting or parked records by their last error (asynchronously)
+     * Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> The errors. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listGroupErrorsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, final ApiCallback<GroupErrorList> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = listGroupErrorsValidateBeforeCall(topic, group, state, _callback);
+        Type localVarReturnType = new TypeToken<GroupErrorList>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
+     * Build call for listGroupRecords
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param limit The maximum number of items. (optional, default to 100)
+     * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param error Only records whose last failure had this reason, or one that differs only in ids and numbers. (optional)
+     * @param _callback Callback for upload/download progress
+     * @return Call to execute
+     * @throws ApiException If fail to serialize the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listGroupRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String error, final ApiCallback _callback) throws ApiException {
+        String basePath = null;
+        // Operation Servers
+        String[] localBasePaths = new String[] {  };
+
+        // Determine Base Path to Use
+        if (localCustomBaseUrl != null){
+            basePath = localCustomBaseUrl;
+        } else if ( localBasePaths.length > 0 ) {
+            basePath = localBasePaths[localHostIndex];
+        } else {
+            basePath = null;
+        }
+
+        Object localVarPostBody = null;
+
+        // create path and map variables
+        String localVarPath = "/v1/topics/{topic}/groups/{group}/records"
+            .replace("{" + "topic" + "}", localVarApiClient.escapeString(topic.toString()))
+            .replace("{" + "group" + "}", localVarApiClient.escapeString(group.toString()));
+
+        List<Pair> localVarQueryParams = new ArrayList<Pair>();
+        List<Pair> localVarCollectionQueryParams = new ArrayList<Pair>();
+        Map<String, String> localVarHeaderParams = new HashMap<String, String>();
+        Map<String, String> localVarCookieParams = new HashMap<String, String>();
+        Map<String, Object> localVarFormParams = new HashMap<String, Object>();
+
+        if (limit != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("limit", limit));
+        }
+
+        if (pageToken != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("pageToken", pageToken));
+        }
+
+        if (state != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("state", state));
+        }
+
+        if (error != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("error", error));
+        }
+
+        final String[] localVarAccepts = {
+            "application/json",
+            "application/problem+json"
+        };
+        final String localVarAccept = localVarApiClient.selectHeaderAccept(localVarAccepts);
+        if (localVarAccept != null) {
+            localVarHeaderParams.put("Accept", localVarAccept);
+        }
+
+        final String[] localVarContentTypes = {
+        };
+        final String localVarContentType = localVarApiClient.selectHeaderContentType(localVarContentTypes);
+        if (localVarContentType != null) {
+            localVarHeaderParams.put("Content-Type", localVarContentType);
+        }
+
+        String[] localVarAuthNames = new String[] {  };
+        return localVarApiClient.buildCall(basePath, localVarPath, "GET", localVarQueryParams, localVarCollectionQueryParams, localVarPostBody, localVarHeaderParams, localVarCookieParams, localVarFormParams, localVarAuthNames, _callback);
+    }
+
+    @SuppressWarnings("rawtypes")
+    private okhttp3.Call listGroupRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String error, final ApiCallback _callback) throws ApiException {
+        // verify the required parameter 'topic' is set
+        if (topic == null) {
+            throw new ApiException("Missing the required parameter 'topic' when calling listGroupRecords(Async)");
+        }
+
+        // verify the required parameter 'group' is set
+        if (group == null) {
+            throw new ApiException("Missing the required parameter 'group' when calling listGroupRecords(Async)");
+        }
+
+        // verify the required parameter 'state' is set
+        if (state == null) {
+            throw new ApiException("Missing the required parameter 'state' when calling listGroupRecords(Async)");
+        }
+
+        return listGroupRecordsCall(topic, group, state, limit, pageToken, error, _callback);
+
+    }
+
+    /**
+     * List the records that are running, waiting or parked
+     * Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param limit The maximum number of items. (optional, default to 100)
+     * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param error Only records whose last failure had this reason, or one that differs only in ids and numbers. (optional)
+     * @return UnfinishedRecordList
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public UnfinishedRecordList listGroupRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String error) throws ApiException {
+        ApiResponse<UnfinishedRecordList> localVarResp = listGroupRecordsWithHttpInfo(topic, group, state, limit, pageToken, error);
+        return localVarResp.getData();
+    }
+
+    /**
+     * List the records that are running, waiting or parked
+     * Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param limit The maximum number of items. (optional, default to 100)
+     * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param error Only records whose last failure had this reason, or one that differs only in ids and numbers. (optional)
+     * @return ApiResponse&lt;UnfinishedRecordList&gt;
+     * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public ApiResponse<UnfinishedRecordList> listGroupRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String error) throws ApiException {
+        okhttp3.Call localVarCall = listGroupRecordsValidateBeforeCall(topic, group, state, limit, pageToken, error, null);
+        Type localVarReturnType = new TypeToken<UnfinishedRecordList>(){}.getType();
+        return localVarApiClient.execute(localVarCall, localVarReturnType);
+    }
+
+    /**
+     * List the records that are running, waiting or parked (asynchronously)
+     * Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;manage:{topic}&#x60;, or &#x60;observe&#x60;.
+     * @param topic The name of a topic. (required)
+     * @param group The name of a consumer group. (required)
+     * @param state &#x60;leased&#x60;: a worker has it. &#x60;waiting&#x60;: for its next attempt. &#x60;parked&#x60;: for an operator. (required)
+     * @param limit The maximum number of items. (optional, default to 100)
+     * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param error Only records whose last failure had this reason, or one that differs only in ids and numbers. (optional)
+     * @param _callback The callback to be executed when the API call finishes
+     * @return The request call
+     * @throws ApiException If fail to process the API call, e.g. serializing the request body object
+     * @http.response.details
+     <table border="1">
+       <caption>Response Details</caption>
+        <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
+        <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 429 </td><td> &#x60;rate-limited&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;not-enough-in-sync&#x60;, &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;replica-damaged&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60;, &#x60;replica-behind&#x60; </td><td>  -  </td></tr>
+        <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
+     </table>
+     */
+    public okhttp3.Call listGroupRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nonnull String state, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String error, final ApiCallback<UnfinishedRecordList> _callback) throws ApiException {
+
+        okhttp3.Call localVarCall = listGroupRecordsValidateBeforeCall(topic, group, state, limit, pageToken, error, _callback);
+        Type localVarReturnType = new TypeToken<UnfinishedRecordList>(){}.getType();
+        localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
+        return localVarCall;
+    }
+    /**
      * Build call for listGroups
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -1564,7 +2222,7 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listGroupsCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call listGroupsCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -1601,6 +2259,10 @@ public class GroupsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("pageToken", pageToken));
         }
 
+        if (sort != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("sort", sort));
+        }
+
         final String[] localVarAccepts = {
             "application/json",
             "application/problem+json"
@@ -1622,8 +2284,8 @@ public class GroupsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call listGroupsValidateBeforeCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
-        return listGroupsCall(prefix, limit, pageToken, _callback);
+    private okhttp3.Call listGroupsValidateBeforeCall(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback _callback) throws ApiException {
+        return listGroupsCall(prefix, limit, pageToken, sort, _callback);
 
     }
 
@@ -1633,6 +2295,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @return GroupList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -1649,8 +2312,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public GroupList listGroups(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        ApiResponse<GroupList> localVarResp = listGroupsWithHttpInfo(prefix, limit, pageToken);
+    public GroupList listGroups(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort) throws ApiException {
+        ApiResponse<GroupList> localVarResp = listGroupsWithHttpInfo(prefix, limit, pageToken, sort);
         return localVarResp.getData();
     }
 
@@ -1660,6 +2323,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @return ApiResponse&lt;GroupList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -1676,8 +2340,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<GroupList> listGroupsWithHttpInfo(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        okhttp3.Call localVarCall = listGroupsValidateBeforeCall(prefix, limit, pageToken, null);
+    public ApiResponse<GroupList> listGroupsWithHttpInfo(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort) throws ApiException {
+        okhttp3.Call localVarCall = listGroupsValidateBeforeCall(prefix, limit, pageToken, sort, null);
         Type localVarReturnType = new TypeToken<GroupList>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -1688,6 +2352,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -1705,9 +2370,9 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listGroupsAsync(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<GroupList> _callback) throws ApiException {
+    public okhttp3.Call listGroupsAsync(@javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback<GroupList> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = listGroupsValidateBeforeCall(prefix, limit, pageToken, _callback);
+        okhttp3.Call localVarCall = listGroupsValidateBeforeCall(prefix, limit, pageToken, sort, _callback);
         Type localVarReturnType = new TypeToken<GroupList>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -1725,7 +2390,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1809,19 +2474,19 @@ public class GroupsApi {
     }
 
     /**
-     * List the records that have used up their attempts
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
+     * List the parked records
+     * Short for &#x60;records?state&#x3D;parked&#x60;. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
-     * @return ParkedRecordList
+     * @return UnfinishedRecordList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1833,25 +2498,25 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ParkedRecordList listParkedRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        ApiResponse<ParkedRecordList> localVarResp = listParkedRecordsWithHttpInfo(topic, group, limit, pageToken);
+    public UnfinishedRecordList listParkedRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
+        ApiResponse<UnfinishedRecordList> localVarResp = listParkedRecordsWithHttpInfo(topic, group, limit, pageToken);
         return localVarResp.getData();
     }
 
     /**
-     * List the records that have used up their attempts
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
+     * List the parked records
+     * Short for &#x60;records?state&#x3D;parked&#x60;. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
-     * @return ApiResponse&lt;ParkedRecordList&gt;
+     * @return ApiResponse&lt;UnfinishedRecordList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1863,15 +2528,15 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<ParkedRecordList> listParkedRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
+    public ApiResponse<UnfinishedRecordList> listParkedRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
         okhttp3.Call localVarCall = listParkedRecordsValidateBeforeCall(topic, group, limit, pageToken, null);
-        Type localVarReturnType = new TypeToken<ParkedRecordList>(){}.getType();
+        Type localVarReturnType = new TypeToken<UnfinishedRecordList>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
-     * List the records that have used up their attempts (asynchronously)
-     * Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
+     * List the parked records (asynchronously)
+     * Short for &#x60;records?state&#x3D;parked&#x60;. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;, or &#x60;read:{topic}&#x60; and &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param limit The maximum number of items. (optional, default to 100)
@@ -1883,7 +2548,7 @@ public class GroupsApi {
      <table border="1">
        <caption>Response Details</caption>
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
-        <tr><td> 200 </td><td> A page of parked records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
+        <tr><td> 200 </td><td> A page of records. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 401 </td><td> &#x60;unauthenticated&#x60;, &#x60;token-expired&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;forbidden&#x60; </td><td>  -  </td></tr>
@@ -1895,10 +2560,10 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listParkedRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<ParkedRecordList> _callback) throws ApiException {
+    public okhttp3.Call listParkedRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String group, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<UnfinishedRecordList> _callback) throws ApiException {
 
         okhttp3.Call localVarCall = listParkedRecordsValidateBeforeCall(topic, group, limit, pageToken, _callback);
-        Type localVarReturnType = new TypeToken<ParkedRecordList>(){}.getType();
+        Type localVarReturnType = new TypeToken<UnfinishedRecordList>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
     }
@@ -1908,6 +2573,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -1927,7 +2593,7 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listTopicGroupsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call listTopicGroupsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -1965,6 +2631,10 @@ public class GroupsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("pageToken", pageToken));
         }
 
+        if (sort != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("sort", sort));
+        }
+
         final String[] localVarAccepts = {
             "application/json",
             "application/problem+json"
@@ -1986,13 +2656,13 @@ public class GroupsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call listTopicGroupsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call listTopicGroupsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling listTopicGroups(Async)");
         }
 
-        return listTopicGroupsCall(topic, prefix, limit, pageToken, _callback);
+        return listTopicGroupsCall(topic, prefix, limit, pageToken, sort, _callback);
 
     }
 
@@ -2003,6 +2673,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @return GroupList
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -2021,8 +2692,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public GroupList listTopicGroups(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        ApiResponse<GroupList> localVarResp = listTopicGroupsWithHttpInfo(topic, prefix, limit, pageToken);
+    public GroupList listTopicGroups(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort) throws ApiException {
+        ApiResponse<GroupList> localVarResp = listTopicGroupsWithHttpInfo(topic, prefix, limit, pageToken, sort);
         return localVarResp.getData();
     }
 
@@ -2033,6 +2704,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @return ApiResponse&lt;GroupList&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -2051,8 +2723,8 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<GroupList> listTopicGroupsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken) throws ApiException {
-        okhttp3.Call localVarCall = listTopicGroupsValidateBeforeCall(topic, prefix, limit, pageToken, null);
+    public ApiResponse<GroupList> listTopicGroupsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort) throws ApiException {
+        okhttp3.Call localVarCall = listTopicGroupsValidateBeforeCall(topic, prefix, limit, pageToken, sort, null);
         Type localVarReturnType = new TypeToken<GroupList>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -2064,6 +2736,7 @@ public class GroupsApi {
      * @param prefix List only names with this prefix. (optional)
      * @param limit The maximum number of items. (optional, default to 100)
      * @param pageToken The &#x60;nextPageToken&#x60; of the previous page. (optional)
+     * @param sort &#x60;state&#x60; puts the worst groups first, and adds &#x60;totals&#x60;. A group whose state changes can move to another page. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -2083,9 +2756,9 @@ public class GroupsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;issuer-unavailable&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call listTopicGroupsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, final ApiCallback<GroupList> _callback) throws ApiException {
+    public okhttp3.Call listTopicGroupsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String prefix, @javax.annotation.Nullable Long limit, @javax.annotation.Nullable String pageToken, @javax.annotation.Nullable String sort, final ApiCallback<GroupList> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = listTopicGroupsValidateBeforeCall(topic, prefix, limit, pageToken, _callback);
+        okhttp3.Call localVarCall = listTopicGroupsValidateBeforeCall(topic, prefix, limit, pageToken, sort, _callback);
         Type localVarReturnType = new TypeToken<GroupList>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -2094,7 +2767,7 @@ public class GroupsApi {
      * Build call for removeGroupMember
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
-     * @param member The name of a member of an ordered group. (required)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (required)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -2187,7 +2860,7 @@ public class GroupsApi {
      * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
-     * @param member The name of a member of an ordered group. (required)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (required)
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
      <table border="1">
@@ -2214,7 +2887,7 @@ public class GroupsApi {
      * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
-     * @param member The name of a member of an ordered group. (required)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (required)
      * @return ApiResponse&lt;Void&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -2243,7 +2916,7 @@ public class GroupsApi {
      * Its partitions go to the other members. A member that is still running can join again. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
-     * @param member The name of a member of an ordered group. (required)
+     * @param member The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -2575,7 +3248,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
+     * &#x60;done&#x60;, and in a queue &#x60;extend&#x60;, still count after the lease has expired, unless another worker has received the record. In an ordered group, &#x60;done&#x60; counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2606,7 +3279,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
+     * &#x60;done&#x60;, and in a queue &#x60;extend&#x60;, still count after the lease has expired, unless another worker has received the record. In an ordered group, &#x60;done&#x60; counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2638,7 +3311,7 @@ public class GroupsApi {
 
     /**
      * Report the outcome of leased records, or extend their lease (asynchronously)
-     * &#x60;done&#x60; still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
+     * &#x60;done&#x60;, and in a queue &#x60;extend&#x60;, still count after the lease has expired, unless another worker has received the record. In an ordered group, &#x60;done&#x60; counts only up to the first record that is not done. The body is limited to 64 KiB. Needs &#x60;read:{topic}&#x60; and &#x60;join:{group}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param settlement  (required)
@@ -2767,7 +3440,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * Short for the actions &#x60;replay&#x60; and &#x60;dismiss&#x60; of &#x60;POST …/records&#x60;, in this order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)
@@ -2798,7 +3471,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * Short for the actions &#x60;replay&#x60; and &#x60;dismiss&#x60; of &#x60;POST …/records&#x60;, in this order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)
@@ -2830,7 +3503,7 @@ public class GroupsApi {
 
     /**
      * Replay or dismiss parked records (asynchronously)
-     * Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs &#x60;manage:{topic}&#x60;.
+     * Short for the actions &#x60;replay&#x60; and &#x60;dismiss&#x60; of &#x60;POST …/records&#x60;, in this order. Needs &#x60;manage:{topic}&#x60;.
      * @param topic The name of a topic. (required)
      * @param group The name of a consumer group. (required)
      * @param unpark  (required)

@@ -66,6 +66,11 @@ public class AckFailure {
   @javax.annotation.Nullable
   private String reason;
 
+  public static final String SERIALIZED_NAME_PARK = "park";
+  @SerializedName(SERIALIZED_NAME_PARK)
+  @javax.annotation.Nullable
+  private Boolean park;
+
   public static final String SERIALIZED_NAME_FENCE = "fence";
   @SerializedName(SERIALIZED_NAME_FENCE)
   @javax.annotation.Nullable
@@ -120,7 +125,7 @@ public class AckFailure {
   }
 
   /**
-   * Shown if the record is parked. The broker keeps the first 200 bytes.
+   * Shown to operators. The broker keeps the first 200 bytes.
    * @return reason
    */
   @javax.annotation.Nullable
@@ -130,6 +135,25 @@ public class AckFailure {
 
   public void setReason(@javax.annotation.Nullable String reason) {
     this.reason = reason;
+  }
+
+
+  public AckFailure park(@javax.annotation.Nullable Boolean park) {
+    this.park = park;
+    return this;
+  }
+
+  /**
+   * Another attempt cannot help: park the record at once.
+   * @return park
+   */
+  @javax.annotation.Nullable
+  public Boolean getPark() {
+    return park;
+  }
+
+  public void setPark(@javax.annotation.Nullable Boolean park) {
+    this.park = park;
   }
 
 
@@ -167,12 +191,13 @@ public class AckFailure {
     return Objects.equals(this.record, ackFailure.record) &&
         Objects.equals(this.delayMs, ackFailure.delayMs) &&
         Objects.equals(this.reason, ackFailure.reason) &&
+        Objects.equals(this.park, ackFailure.park) &&
         Objects.equals(this.fence, ackFailure.fence);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(record, delayMs, reason, fence);
+    return Objects.hash(record, delayMs, reason, park, fence);
   }
 
   @Override
@@ -182,6 +207,7 @@ public class AckFailure {
     sb.append("    record: ").append(toIndentedString(record)).append("\n");
     sb.append("    delayMs: ").append(toIndentedString(delayMs)).append("\n");
     sb.append("    reason: ").append(toIndentedString(reason)).append("\n");
+    sb.append("    park: ").append(toIndentedString(park)).append("\n");
     sb.append("    fence: ").append(toIndentedString(fence)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -201,7 +227,7 @@ public class AckFailure {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("record", "delayMs", "reason", "fence"));
+    openapiFields = new HashSet<String>(Arrays.asList("record", "delayMs", "reason", "park", "fence"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("record"));

@@ -147,6 +147,16 @@ public class AckFrame {
   @javax.annotation.Nullable
   private List<String> released = new ArrayList<>();
 
+  public static final String SERIALIZED_NAME_DELAY_MS = "delayMs";
+  @SerializedName(SERIALIZED_NAME_DELAY_MS)
+  @javax.annotation.Nullable
+  private Long delayMs;
+
+  public static final String SERIALIZED_NAME_FENCE = "fence";
+  @SerializedName(SERIALIZED_NAME_FENCE)
+  @javax.annotation.Nullable
+  private Long fence;
+
   public static final String SERIALIZED_NAME_EXTEND = "extend";
   @SerializedName(SERIALIZED_NAME_EXTEND)
   @javax.annotation.Nullable
@@ -326,7 +336,7 @@ public class AckFrame {
   }
 
   /**
-   * Queue mode: records whose work never began.
+   * Like &#x60;failed&#x60;, but no attempt is counted.
    * @return released
    */
   @javax.annotation.Nullable
@@ -339,13 +349,55 @@ public class AckFrame {
   }
 
 
+  public AckFrame delayMs(@javax.annotation.Nullable Long delayMs) {
+    this.delayMs = delayMs;
+    return this;
+  }
+
+  /**
+   * How long released records wait. Default: 1000.
+   * minimum: 0
+   * maximum: 43200000
+   * @return delayMs
+   */
+  @javax.annotation.Nullable
+  public Long getDelayMs() {
+    return delayMs;
+  }
+
+  public void setDelayMs(@javax.annotation.Nullable Long delayMs) {
+    this.delayMs = delayMs;
+  }
+
+
+  public AckFrame fence(@javax.annotation.Nullable Long fence) {
+    this.fence = fence;
+    return this;
+  }
+
+  /**
+   * Ordered mode: the fence of the &#x60;released&#x60; record.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return fence
+   */
+  @javax.annotation.Nullable
+  public Long getFence() {
+    return fence;
+  }
+
+  public void setFence(@javax.annotation.Nullable Long fence) {
+    this.fence = fence;
+  }
+
+
   public AckFrame extend(@javax.annotation.Nullable Boolean extend) {
     this.extend = extend;
     return this;
   }
 
   /**
-   * Queue mode: restarts the lease of the remaining records.
+   * Restarts the lease of the remaining records. Ordered mode: of the partitions in &#x60;revoking&#x60;.
    * @return extend
    */
   @javax.annotation.Nullable
@@ -420,13 +472,15 @@ public class AckFrame {
         Objects.equals(this.delivery, ackFrame.delivery) &&
         Objects.equals(this.done, ackFrame.done) &&
         Objects.equals(this.released, ackFrame.released) &&
+        Objects.equals(this.delayMs, ackFrame.delayMs) &&
+        Objects.equals(this.fence, ackFrame.fence) &&
         Objects.equals(this.extend, ackFrame.extend)&&
         Objects.equals(this.additionalProperties, ackFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, id, sid, positions, failed, delivery, done, released, extend, additionalProperties);
+    return Objects.hash(type, id, sid, positions, failed, delivery, done, released, delayMs, fence, extend, additionalProperties);
   }
 
   @Override
@@ -441,6 +495,8 @@ public class AckFrame {
     sb.append("    delivery: ").append(toIndentedString(delivery)).append("\n");
     sb.append("    done: ").append(toIndentedString(done)).append("\n");
     sb.append("    released: ").append(toIndentedString(released)).append("\n");
+    sb.append("    delayMs: ").append(toIndentedString(delayMs)).append("\n");
+    sb.append("    fence: ").append(toIndentedString(fence)).append("\n");
     sb.append("    extend: ").append(toIndentedString(extend)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -461,7 +517,7 @@ public class AckFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "positions", "failed", "delivery", "done", "released", "extend"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "positions", "failed", "delivery", "done", "released", "delayMs", "fence", "extend"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "sid"));

@@ -19,10 +19,13 @@ import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.synod.client.generated.model.ListedHeader;
 import java.io.IOException;
 import java.time.OffsetDateTime;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 import com.google.gson.Gson;
@@ -169,6 +172,16 @@ public class BinaryRecord {
   @SerializedName(SERIALIZED_NAME_SIZE)
   @javax.annotation.Nullable
   private Long size;
+
+  public static final String SERIALIZED_NAME_APPENDED_AT = "appendedAt";
+  @SerializedName(SERIALIZED_NAME_APPENDED_AT)
+  @javax.annotation.Nullable
+  private OffsetDateTime appendedAt;
+
+  public static final String SERIALIZED_NAME_HEADER_LIST = "headerList";
+  @SerializedName(SERIALIZED_NAME_HEADER_LIST)
+  @javax.annotation.Nullable
+  private List<ListedHeader> headerList = new ArrayList<>();
 
   public BinaryRecord() {
   }
@@ -424,6 +437,52 @@ public class BinaryRecord {
     this.size = size;
   }
 
+
+  public BinaryRecord appendedAt(@javax.annotation.Nullable OffsetDateTime appendedAt) {
+    this.appendedAt = appendedAt;
+    return this;
+  }
+
+  /**
+   * The time of the append, which &#x60;from&#x3D;time:&#x60; uses, if &#x60;timestamp&#x60; is another. Not sent to groups.
+   * @return appendedAt
+   */
+  @javax.annotation.Nullable
+  public OffsetDateTime getAppendedAt() {
+    return appendedAt;
+  }
+
+  public void setAppendedAt(@javax.annotation.Nullable OffsetDateTime appendedAt) {
+    this.appendedAt = appendedAt;
+  }
+
+
+  public BinaryRecord headerList(@javax.annotation.Nullable List<ListedHeader> headerList) {
+    this.headerList = headerList;
+    return this;
+  }
+
+  public BinaryRecord addHeaderListItem(ListedHeader headerListItem) {
+    if (this.headerList == null) {
+      this.headerList = new ArrayList<>();
+    }
+    this.headerList.add(headerListItem);
+    return this;
+  }
+
+  /**
+   * All headers in their order, if a name is repeated. Not sent to groups.
+   * @return headerList
+   */
+  @javax.annotation.Nullable
+  public List<ListedHeader> getHeaderList() {
+    return headerList;
+  }
+
+  public void setHeaderList(@javax.annotation.Nullable List<ListedHeader> headerList) {
+    this.headerList = headerList;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -490,13 +549,15 @@ public class BinaryRecord {
         Objects.equals(this.headersBase64, binaryRecord.headersBase64) &&
         Objects.equals(this.attempt, binaryRecord.attempt) &&
         Objects.equals(this.form, binaryRecord.form) &&
-        Objects.equals(this.size, binaryRecord.size)&&
+        Objects.equals(this.size, binaryRecord.size) &&
+        Objects.equals(this.appendedAt, binaryRecord.appendedAt) &&
+        Objects.equals(this.headerList, binaryRecord.headerList)&&
         Objects.equals(this.additionalProperties, binaryRecord.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, contentType, headers, headersBase64, attempt, form, size, additionalProperties);
+    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, contentType, headers, headersBase64, attempt, form, size, appendedAt, headerList, additionalProperties);
   }
 
   @Override
@@ -515,6 +576,8 @@ public class BinaryRecord {
     sb.append("    attempt: ").append(toIndentedString(attempt)).append("\n");
     sb.append("    form: ").append(toIndentedString(form)).append("\n");
     sb.append("    size: ").append(toIndentedString(size)).append("\n");
+    sb.append("    appendedAt: ").append(toIndentedString(appendedAt)).append("\n");
+    sb.append("    headerList: ").append(toIndentedString(headerList)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -534,7 +597,7 @@ public class BinaryRecord {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "contentType", "headers", "headersBase64", "attempt", "form", "size"));
+    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "contentType", "headers", "headersBase64", "attempt", "form", "size", "appendedAt", "headerList"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp"));
@@ -578,6 +641,20 @@ public class BinaryRecord {
       // validate the optional field `form`
       if (jsonObj.get("form") != null && !jsonObj.get("form").isJsonNull()) {
         FormEnum.validateJsonElement(jsonObj.get("form"));
+      }
+      if (jsonObj.get("headerList") != null && !jsonObj.get("headerList").isJsonNull()) {
+        JsonArray jsonArrayheaderList = jsonObj.getAsJsonArray("headerList");
+        if (jsonArrayheaderList != null) {
+          // ensure the json data is an array
+          if (!jsonObj.get("headerList").isJsonArray()) {
+            throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `headerList` to be an array in the JSON string but got `%s`", jsonObj.get("headerList").toString()));
+          }
+
+          // validate the optional field `headerList` (array)
+          for (int i = 0; i < jsonArrayheaderList.size(); i++) {
+            ListedHeader.validateJsonElement(jsonArrayheaderList.get(i));
+          };
+        }
       }
   }
 

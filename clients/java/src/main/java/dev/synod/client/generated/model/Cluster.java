@@ -59,6 +59,11 @@ public class Cluster {
   @javax.annotation.Nonnull
   private String id;
 
+  public static final String SERIALIZED_NAME_NAME = "name";
+  @SerializedName(SERIALIZED_NAME_NAME)
+  @javax.annotation.Nonnull
+  private String name;
+
   public static final String SERIALIZED_NAME_CONTROLLER = "controller";
   @SerializedName(SERIALIZED_NAME_CONTROLLER)
   @javax.annotation.Nullable
@@ -118,6 +123,25 @@ public class Cluster {
 
   public void setId(@javax.annotation.Nonnull String id) {
     this.id = id;
+  }
+
+
+  public Cluster name(@javax.annotation.Nonnull String name) {
+    this.name = name;
+    return this;
+  }
+
+  /**
+   * Its name for people. Until one is set, it is made from the id.
+   * @return name
+   */
+  @javax.annotation.Nonnull
+  public String getName() {
+    return name;
+  }
+
+  public void setName(@javax.annotation.Nonnull String name) {
+    this.name = name;
   }
 
 
@@ -342,6 +366,7 @@ public class Cluster {
     }
     Cluster cluster = (Cluster) o;
     return Objects.equals(this.id, cluster.id) &&
+        Objects.equals(this.name, cluster.name) &&
         Objects.equals(this.controller, cluster.controller) &&
         Objects.equals(this.broker, cluster.broker) &&
         Objects.equals(this.version, cluster.version) &&
@@ -355,7 +380,7 @@ public class Cluster {
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, controller, broker, version, featureLevel, brokerCount, aliveCount, fencedBrokers, dev, additionalProperties);
+    return Objects.hash(id, name, controller, broker, version, featureLevel, brokerCount, aliveCount, fencedBrokers, dev, additionalProperties);
   }
 
   @Override
@@ -363,6 +388,7 @@ public class Cluster {
     StringBuilder sb = new StringBuilder();
     sb.append("class Cluster {\n");
     sb.append("    id: ").append(toIndentedString(id)).append("\n");
+    sb.append("    name: ").append(toIndentedString(name)).append("\n");
     sb.append("    controller: ").append(toIndentedString(controller)).append("\n");
     sb.append("    broker: ").append(toIndentedString(broker)).append("\n");
     sb.append("    version: ").append(toIndentedString(version)).append("\n");
@@ -390,10 +416,10 @@ public class Cluster {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "controller", "broker", "version", "featureLevel", "brokerCount", "aliveCount", "fencedBrokers", "dev"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "name", "controller", "broker", "version", "featureLevel", "brokerCount", "aliveCount", "fencedBrokers", "dev"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "broker", "version", "brokerCount", "aliveCount", "fencedBrokers"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "name", "broker", "version", "brokerCount", "aliveCount", "fencedBrokers"));
   }
 
   /**
@@ -418,6 +444,9 @@ public class Cluster {
         JsonObject jsonObj = jsonElement.getAsJsonObject();
       if (!jsonObj.get("id").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `id` to be a primitive type in the JSON string but got `%s`", jsonObj.get("id").toString()));
+      }
+      if (!jsonObj.get("name").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `name` to be a primitive type in the JSON string but got `%s`", jsonObj.get("name").toString()));
       }
       if ((jsonObj.get("controller") != null && !jsonObj.get("controller").isJsonNull()) && !jsonObj.get("controller").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `controller` to be a primitive type in the JSON string but got `%s`", jsonObj.get("controller").toString()));

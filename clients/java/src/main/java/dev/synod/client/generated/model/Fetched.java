@@ -64,13 +64,18 @@ public class Fetched {
   @javax.annotation.Nonnull
   private Long leaseMs;
 
+  public static final String SERIALIZED_NAME_TOPIC_ID = "topicId";
+  @SerializedName(SERIALIZED_NAME_TOPIC_ID)
+  @javax.annotation.Nonnull
+  private String topicId;
+
   public static final String SERIALIZED_NAME_RECORDS = "records";
   @SerializedName(SERIALIZED_NAME_RECORDS)
   @javax.annotation.Nonnull
   private List<LeasedRecord> records = new ArrayList<>();
 
   /**
-   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
+   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back.
    */
   @JsonAdapter(WhyEnum.Adapter.class)
   public enum WhyEnum {
@@ -81,6 +86,8 @@ public class Fetched {
     OWNED_BY_MEMBERS("owned-by-members"),
     
     OPEN_FULL("open-full"),
+    
+    LIMITED("limited"),
     
     UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
 
@@ -180,6 +187,25 @@ public class Fetched {
   }
 
 
+  public Fetched topicId(@javax.annotation.Nonnull String topicId) {
+    this.topicId = topicId;
+    return this;
+  }
+
+  /**
+   * Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+   * @return topicId
+   */
+  @javax.annotation.Nonnull
+  public String getTopicId() {
+    return topicId;
+  }
+
+  public void setTopicId(@javax.annotation.Nonnull String topicId) {
+    this.topicId = topicId;
+  }
+
+
   public Fetched records(@javax.annotation.Nonnull List<LeasedRecord> records) {
     this.records = records;
     return this;
@@ -213,7 +239,7 @@ public class Fetched {
   }
 
   /**
-   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
+   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;. &#x60;limited&#x60;: &#x60;concurrencyMax&#x60; or &#x60;ratePerSecond&#x60; holds the records back.
    * @return why
    */
   @javax.annotation.Nullable
@@ -309,6 +335,7 @@ public class Fetched {
     Fetched fetched = (Fetched) o;
     return Objects.equals(this.delivery, fetched.delivery) &&
         Objects.equals(this.leaseMs, fetched.leaseMs) &&
+        Objects.equals(this.topicId, fetched.topicId) &&
         Objects.equals(this.records, fetched.records) &&
         Objects.equals(this.why, fetched.why) &&
         Objects.equals(this.lost, fetched.lost)&&
@@ -317,7 +344,7 @@ public class Fetched {
 
   @Override
   public int hashCode() {
-    return Objects.hash(delivery, leaseMs, records, why, lost, additionalProperties);
+    return Objects.hash(delivery, leaseMs, topicId, records, why, lost, additionalProperties);
   }
 
   @Override
@@ -326,6 +353,7 @@ public class Fetched {
     sb.append("class Fetched {\n");
     sb.append("    delivery: ").append(toIndentedString(delivery)).append("\n");
     sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
+    sb.append("    topicId: ").append(toIndentedString(topicId)).append("\n");
     sb.append("    records: ").append(toIndentedString(records)).append("\n");
     sb.append("    why: ").append(toIndentedString(why)).append("\n");
     sb.append("    lost: ").append(toIndentedString(lost)).append("\n");
@@ -348,10 +376,10 @@ public class Fetched {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("delivery", "leaseMs", "records", "why", "lost"));
+    openapiFields = new HashSet<String>(Arrays.asList("delivery", "leaseMs", "topicId", "records", "why", "lost"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("leaseMs", "records"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("leaseMs", "topicId", "records"));
   }
 
   /**
@@ -376,6 +404,9 @@ public class Fetched {
         JsonObject jsonObj = jsonElement.getAsJsonObject();
       if ((jsonObj.get("delivery") != null && !jsonObj.get("delivery").isJsonNull()) && !jsonObj.get("delivery").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `delivery` to be a primitive type in the JSON string but got `%s`", jsonObj.get("delivery").toString()));
+      }
+      if (!jsonObj.get("topicId").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `topicId` to be a primitive type in the JSON string but got `%s`", jsonObj.get("topicId").toString()));
       }
       if (jsonObj.get("records") != null) {
         if (!jsonObj.get("records").isJsonArray()) {

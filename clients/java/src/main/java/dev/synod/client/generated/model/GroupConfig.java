@@ -56,6 +56,11 @@ public class GroupConfig {
   @javax.annotation.Nonnull
   private Long leaseMs;
 
+  public static final String SERIALIZED_NAME_TIMEOUT_MS = "timeoutMs";
+  @SerializedName(SERIALIZED_NAME_TIMEOUT_MS)
+  @javax.annotation.Nullable
+  private Long timeoutMs;
+
   public static final String SERIALIZED_NAME_ATTEMPTS_MAX = "attemptsMax";
   @SerializedName(SERIALIZED_NAME_ATTEMPTS_MAX)
   @javax.annotation.Nullable
@@ -65,6 +70,21 @@ public class GroupConfig {
   @SerializedName(SERIALIZED_NAME_RETRY_MS)
   @javax.annotation.Nonnull
   private Long retryMs;
+
+  public static final String SERIALIZED_NAME_RETRY_MAX_MS = "retryMaxMs";
+  @SerializedName(SERIALIZED_NAME_RETRY_MAX_MS)
+  @javax.annotation.Nonnull
+  private Long retryMaxMs;
+
+  public static final String SERIALIZED_NAME_CONCURRENCY_MAX = "concurrencyMax";
+  @SerializedName(SERIALIZED_NAME_CONCURRENCY_MAX)
+  @javax.annotation.Nullable
+  private Long concurrencyMax;
+
+  public static final String SERIALIZED_NAME_RATE_PER_SECOND = "ratePerSecond";
+  @SerializedName(SERIALIZED_NAME_RATE_PER_SECOND)
+  @javax.annotation.Nullable
+  private Long ratePerSecond;
 
   /**
    * &#x60;key&#x60; makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
@@ -159,6 +179,27 @@ public class GroupConfig {
   }
 
 
+  public GroupConfig timeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+    return this;
+  }
+
+  /**
+   * How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+   * minimum: 100
+   * maximum: 604800000
+   * @return timeoutMs
+   */
+  @javax.annotation.Nullable
+  public Long getTimeoutMs() {
+    return timeoutMs;
+  }
+
+  public void setTimeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+  }
+
+
   public GroupConfig attemptsMax(@javax.annotation.Nullable Long attemptsMax) {
     this.attemptsMax = attemptsMax;
     return this;
@@ -186,9 +227,9 @@ public class GroupConfig {
   }
 
   /**
-   * The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+   * The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
    * minimum: 0
-   * maximum: 300000
+   * maximum: 43200000
    * @return retryMs
    */
   @javax.annotation.Nonnull
@@ -198,6 +239,69 @@ public class GroupConfig {
 
   public void setRetryMs(@javax.annotation.Nonnull Long retryMs) {
     this.retryMs = retryMs;
+  }
+
+
+  public GroupConfig retryMaxMs(@javax.annotation.Nonnull Long retryMaxMs) {
+    this.retryMaxMs = retryMaxMs;
+    return this;
+  }
+
+  /**
+   * The delay at which &#x60;retryMs&#x60; stops doubling.
+   * minimum: 0
+   * maximum: 43200000
+   * @return retryMaxMs
+   */
+  @javax.annotation.Nonnull
+  public Long getRetryMaxMs() {
+    return retryMaxMs;
+  }
+
+  public void setRetryMaxMs(@javax.annotation.Nonnull Long retryMaxMs) {
+    this.retryMaxMs = retryMaxMs;
+  }
+
+
+  public GroupConfig concurrencyMax(@javax.annotation.Nullable Long concurrencyMax) {
+    this.concurrencyMax = concurrencyMax;
+    return this;
+  }
+
+  /**
+   * The most records of a queue that all workers together hold at a time. null: no limit.
+   * minimum: 1
+   * maximum: 100000
+   * @return concurrencyMax
+   */
+  @javax.annotation.Nullable
+  public Long getConcurrencyMax() {
+    return concurrencyMax;
+  }
+
+  public void setConcurrencyMax(@javax.annotation.Nullable Long concurrencyMax) {
+    this.concurrencyMax = concurrencyMax;
+  }
+
+
+  public GroupConfig ratePerSecond(@javax.annotation.Nullable Long ratePerSecond) {
+    this.ratePerSecond = ratePerSecond;
+    return this;
+  }
+
+  /**
+   * The most attempts per second that all workers of a queue together begin. null: no limit.
+   * minimum: 1
+   * maximum: 1000000
+   * @return ratePerSecond
+   */
+  @javax.annotation.Nullable
+  public Long getRatePerSecond() {
+    return ratePerSecond;
+  }
+
+  public void setRatePerSecond(@javax.annotation.Nullable Long ratePerSecond) {
+    this.ratePerSecond = ratePerSecond;
   }
 
 
@@ -315,8 +419,12 @@ public class GroupConfig {
     }
     GroupConfig groupConfig = (GroupConfig) o;
     return Objects.equals(this.leaseMs, groupConfig.leaseMs) &&
+        Objects.equals(this.timeoutMs, groupConfig.timeoutMs) &&
         Objects.equals(this.attemptsMax, groupConfig.attemptsMax) &&
         Objects.equals(this.retryMs, groupConfig.retryMs) &&
+        Objects.equals(this.retryMaxMs, groupConfig.retryMaxMs) &&
+        Objects.equals(this.concurrencyMax, groupConfig.concurrencyMax) &&
+        Objects.equals(this.ratePerSecond, groupConfig.ratePerSecond) &&
         Objects.equals(this.order, groupConfig.order) &&
         Objects.equals(this.openMax, groupConfig.openMax) &&
         Objects.equals(this.deadLetterTopic, groupConfig.deadLetterTopic)&&
@@ -325,7 +433,7 @@ public class GroupConfig {
 
   @Override
   public int hashCode() {
-    return Objects.hash(leaseMs, attemptsMax, retryMs, order, openMax, deadLetterTopic, additionalProperties);
+    return Objects.hash(leaseMs, timeoutMs, attemptsMax, retryMs, retryMaxMs, concurrencyMax, ratePerSecond, order, openMax, deadLetterTopic, additionalProperties);
   }
 
   @Override
@@ -333,8 +441,12 @@ public class GroupConfig {
     StringBuilder sb = new StringBuilder();
     sb.append("class GroupConfig {\n");
     sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
+    sb.append("    timeoutMs: ").append(toIndentedString(timeoutMs)).append("\n");
     sb.append("    attemptsMax: ").append(toIndentedString(attemptsMax)).append("\n");
     sb.append("    retryMs: ").append(toIndentedString(retryMs)).append("\n");
+    sb.append("    retryMaxMs: ").append(toIndentedString(retryMaxMs)).append("\n");
+    sb.append("    concurrencyMax: ").append(toIndentedString(concurrencyMax)).append("\n");
+    sb.append("    ratePerSecond: ").append(toIndentedString(ratePerSecond)).append("\n");
     sb.append("    order: ").append(toIndentedString(order)).append("\n");
     sb.append("    openMax: ").append(toIndentedString(openMax)).append("\n");
     sb.append("    deadLetterTopic: ").append(toIndentedString(deadLetterTopic)).append("\n");
@@ -357,10 +469,10 @@ public class GroupConfig {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("leaseMs", "attemptsMax", "retryMs", "order", "openMax", "deadLetterTopic"));
+    openapiFields = new HashSet<String>(Arrays.asList("leaseMs", "timeoutMs", "attemptsMax", "retryMs", "retryMaxMs", "concurrencyMax", "ratePerSecond", "order", "openMax", "deadLetterTopic"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("leaseMs", "attemptsMax", "retryMs", "order", "openMax", "deadLetterTopic"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("leaseMs", "timeoutMs", "attemptsMax", "retryMs", "retryMaxMs", "concurrencyMax", "ratePerSecond", "order", "openMax", "deadLetterTopic"));
   }
 
   /**

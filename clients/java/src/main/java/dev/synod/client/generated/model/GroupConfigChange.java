@@ -56,6 +56,11 @@ public class GroupConfigChange {
   @javax.annotation.Nullable
   private Long leaseMs;
 
+  public static final String SERIALIZED_NAME_TIMEOUT_MS = "timeoutMs";
+  @SerializedName(SERIALIZED_NAME_TIMEOUT_MS)
+  @javax.annotation.Nullable
+  private Long timeoutMs;
+
   public static final String SERIALIZED_NAME_ATTEMPTS_MAX = "attemptsMax";
   @SerializedName(SERIALIZED_NAME_ATTEMPTS_MAX)
   @javax.annotation.Nullable
@@ -65,6 +70,21 @@ public class GroupConfigChange {
   @SerializedName(SERIALIZED_NAME_RETRY_MS)
   @javax.annotation.Nullable
   private Long retryMs;
+
+  public static final String SERIALIZED_NAME_RETRY_MAX_MS = "retryMaxMs";
+  @SerializedName(SERIALIZED_NAME_RETRY_MAX_MS)
+  @javax.annotation.Nullable
+  private Long retryMaxMs;
+
+  public static final String SERIALIZED_NAME_CONCURRENCY_MAX = "concurrencyMax";
+  @SerializedName(SERIALIZED_NAME_CONCURRENCY_MAX)
+  @javax.annotation.Nullable
+  private Long concurrencyMax;
+
+  public static final String SERIALIZED_NAME_RATE_PER_SECOND = "ratePerSecond";
+  @SerializedName(SERIALIZED_NAME_RATE_PER_SECOND)
+  @javax.annotation.Nullable
+  private Long ratePerSecond;
 
   /**
    * &#x60;key&#x60; makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
@@ -159,6 +179,27 @@ public class GroupConfigChange {
   }
 
 
+  public GroupConfigChange timeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+    return this;
+  }
+
+  /**
+   * How long one attempt may take. After that, its lease is not extended, and it counts as failed. null: no limit.
+   * minimum: 100
+   * maximum: 604800000
+   * @return timeoutMs
+   */
+  @javax.annotation.Nullable
+  public Long getTimeoutMs() {
+    return timeoutMs;
+  }
+
+  public void setTimeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+  }
+
+
   public GroupConfigChange attemptsMax(@javax.annotation.Nullable Long attemptsMax) {
     this.attemptsMax = attemptsMax;
     return this;
@@ -186,9 +227,9 @@ public class GroupConfigChange {
   }
 
   /**
-   * The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+   * The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.
    * minimum: 0
-   * maximum: 300000
+   * maximum: 43200000
    * @return retryMs
    */
   @javax.annotation.Nullable
@@ -198,6 +239,69 @@ public class GroupConfigChange {
 
   public void setRetryMs(@javax.annotation.Nullable Long retryMs) {
     this.retryMs = retryMs;
+  }
+
+
+  public GroupConfigChange retryMaxMs(@javax.annotation.Nullable Long retryMaxMs) {
+    this.retryMaxMs = retryMaxMs;
+    return this;
+  }
+
+  /**
+   * The delay at which &#x60;retryMs&#x60; stops doubling.
+   * minimum: 0
+   * maximum: 43200000
+   * @return retryMaxMs
+   */
+  @javax.annotation.Nullable
+  public Long getRetryMaxMs() {
+    return retryMaxMs;
+  }
+
+  public void setRetryMaxMs(@javax.annotation.Nullable Long retryMaxMs) {
+    this.retryMaxMs = retryMaxMs;
+  }
+
+
+  public GroupConfigChange concurrencyMax(@javax.annotation.Nullable Long concurrencyMax) {
+    this.concurrencyMax = concurrencyMax;
+    return this;
+  }
+
+  /**
+   * The most records of a queue that all workers together hold at a time. null: no limit.
+   * minimum: 1
+   * maximum: 100000
+   * @return concurrencyMax
+   */
+  @javax.annotation.Nullable
+  public Long getConcurrencyMax() {
+    return concurrencyMax;
+  }
+
+  public void setConcurrencyMax(@javax.annotation.Nullable Long concurrencyMax) {
+    this.concurrencyMax = concurrencyMax;
+  }
+
+
+  public GroupConfigChange ratePerSecond(@javax.annotation.Nullable Long ratePerSecond) {
+    this.ratePerSecond = ratePerSecond;
+    return this;
+  }
+
+  /**
+   * The most attempts per second that all workers of a queue together begin. null: no limit.
+   * minimum: 1
+   * maximum: 1000000
+   * @return ratePerSecond
+   */
+  @javax.annotation.Nullable
+  public Long getRatePerSecond() {
+    return ratePerSecond;
+  }
+
+  public void setRatePerSecond(@javax.annotation.Nullable Long ratePerSecond) {
+    this.ratePerSecond = ratePerSecond;
   }
 
 
@@ -271,8 +375,12 @@ public class GroupConfigChange {
     }
     GroupConfigChange groupConfigChange = (GroupConfigChange) o;
     return Objects.equals(this.leaseMs, groupConfigChange.leaseMs) &&
+        Objects.equals(this.timeoutMs, groupConfigChange.timeoutMs) &&
         Objects.equals(this.attemptsMax, groupConfigChange.attemptsMax) &&
         Objects.equals(this.retryMs, groupConfigChange.retryMs) &&
+        Objects.equals(this.retryMaxMs, groupConfigChange.retryMaxMs) &&
+        Objects.equals(this.concurrencyMax, groupConfigChange.concurrencyMax) &&
+        Objects.equals(this.ratePerSecond, groupConfigChange.ratePerSecond) &&
         Objects.equals(this.order, groupConfigChange.order) &&
         Objects.equals(this.openMax, groupConfigChange.openMax) &&
         Objects.equals(this.deadLetterTopic, groupConfigChange.deadLetterTopic);
@@ -280,7 +388,7 @@ public class GroupConfigChange {
 
   @Override
   public int hashCode() {
-    return Objects.hash(leaseMs, attemptsMax, retryMs, order, openMax, deadLetterTopic);
+    return Objects.hash(leaseMs, timeoutMs, attemptsMax, retryMs, retryMaxMs, concurrencyMax, ratePerSecond, order, openMax, deadLetterTopic);
   }
 
   @Override
@@ -288,8 +396,12 @@ public class GroupConfigChange {
     StringBuilder sb = new StringBuilder();
     sb.append("class GroupConfigChange {\n");
     sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
+    sb.append("    timeoutMs: ").append(toIndentedString(timeoutMs)).append("\n");
     sb.append("    attemptsMax: ").append(toIndentedString(attemptsMax)).append("\n");
     sb.append("    retryMs: ").append(toIndentedString(retryMs)).append("\n");
+    sb.append("    retryMaxMs: ").append(toIndentedString(retryMaxMs)).append("\n");
+    sb.append("    concurrencyMax: ").append(toIndentedString(concurrencyMax)).append("\n");
+    sb.append("    ratePerSecond: ").append(toIndentedString(ratePerSecond)).append("\n");
     sb.append("    order: ").append(toIndentedString(order)).append("\n");
     sb.append("    openMax: ").append(toIndentedString(openMax)).append("\n");
     sb.append("    deadLetterTopic: ").append(toIndentedString(deadLetterTopic)).append("\n");
@@ -311,7 +423,7 @@ public class GroupConfigChange {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("leaseMs", "attemptsMax", "retryMs", "order", "openMax", "deadLetterTopic"));
+    openapiFields = new HashSet<String>(Arrays.asList("leaseMs", "timeoutMs", "attemptsMax", "retryMs", "retryMaxMs", "concurrencyMax", "ratePerSecond", "order", "openMax", "deadLetterTopic"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(0);

@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.GroupSummary;
+import dev.synod.client.generated.model.GroupTotals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,6 +64,11 @@ public class GroupList {
   @SerializedName(SERIALIZED_NAME_NEXT_PAGE_TOKEN)
   @javax.annotation.Nullable
   private String nextPageToken;
+
+  public static final String SERIALIZED_NAME_TOTALS = "totals";
+  @SerializedName(SERIALIZED_NAME_TOTALS)
+  @javax.annotation.Nullable
+  private GroupTotals totals;
 
   public static final String SERIALIZED_NAME_INCOMPLETE = "incomplete";
   @SerializedName(SERIALIZED_NAME_INCOMPLETE)
@@ -115,6 +121,25 @@ public class GroupList {
 
   public void setNextPageToken(@javax.annotation.Nullable String nextPageToken) {
     this.nextPageToken = nextPageToken;
+  }
+
+
+  public GroupList totals(@javax.annotation.Nullable GroupTotals totals) {
+    this.totals = totals;
+    return this;
+  }
+
+  /**
+   * Get totals
+   * @return totals
+   */
+  @javax.annotation.Nullable
+  public GroupTotals getTotals() {
+    return totals;
+  }
+
+  public void setTotals(@javax.annotation.Nullable GroupTotals totals) {
+    this.totals = totals;
   }
 
 
@@ -193,13 +218,14 @@ public class GroupList {
     GroupList groupList = (GroupList) o;
     return Objects.equals(this.items, groupList.items) &&
         Objects.equals(this.nextPageToken, groupList.nextPageToken) &&
+        Objects.equals(this.totals, groupList.totals) &&
         Objects.equals(this.incomplete, groupList.incomplete)&&
         Objects.equals(this.additionalProperties, groupList.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(items, nextPageToken, incomplete, additionalProperties);
+    return Objects.hash(items, nextPageToken, totals, incomplete, additionalProperties);
   }
 
   @Override
@@ -208,6 +234,7 @@ public class GroupList {
     sb.append("class GroupList {\n");
     sb.append("    items: ").append(toIndentedString(items)).append("\n");
     sb.append("    nextPageToken: ").append(toIndentedString(nextPageToken)).append("\n");
+    sb.append("    totals: ").append(toIndentedString(totals)).append("\n");
     sb.append("    incomplete: ").append(toIndentedString(incomplete)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -228,7 +255,7 @@ public class GroupList {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken", "incomplete"));
+    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken", "totals", "incomplete"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("items"));
@@ -266,6 +293,10 @@ public class GroupList {
       }
       if ((jsonObj.get("nextPageToken") != null && !jsonObj.get("nextPageToken").isJsonNull()) && !jsonObj.get("nextPageToken").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `nextPageToken` to be a primitive type in the JSON string but got `%s`", jsonObj.get("nextPageToken").toString()));
+      }
+      // validate the optional field `totals`
+      if (jsonObj.get("totals") != null && !jsonObj.get("totals").isJsonNull()) {
+        GroupTotals.validateJsonElement(jsonObj.get("totals"));
       }
   }
 

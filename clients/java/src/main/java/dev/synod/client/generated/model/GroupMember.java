@@ -82,7 +82,7 @@ public class GroupMember {
   }
 
   /**
-   * The name of a member of an ordered group.
+   * The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
    * @return member
    */
   @javax.annotation.Nonnull

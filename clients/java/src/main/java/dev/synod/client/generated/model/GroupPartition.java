@@ -321,7 +321,7 @@ public class GroupPartition {
   }
 
   /**
-   * Records that have used up their attempts.
+   * Records that have used up their attempts, or that were parked on purpose.
    * minimum: 0
    * maximum: 9007199254740991
    * @return parked

@@ -24,6 +24,8 @@ import dev.synod.client.generated.model.GroupMember;
 import dev.synod.client.generated.model.GroupMode;
 import dev.synod.client.generated.model.GroupPartition;
 import dev.synod.client.generated.model.GroupRates;
+import dev.synod.client.generated.model.GroupVerdict;
+import dev.synod.client.generated.model.RunningRecord;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -89,6 +91,11 @@ public class GroupStatus {
   @javax.annotation.Nonnull
   private GroupConfig config;
 
+  public static final String SERIALIZED_NAME_VERDICT = "verdict";
+  @SerializedName(SERIALIZED_NAME_VERDICT)
+  @javax.annotation.Nonnull
+  private GroupVerdict verdict;
+
   public static final String SERIALIZED_NAME_LAG = "lag";
   @SerializedName(SERIALIZED_NAME_LAG)
   @javax.annotation.Nonnull
@@ -99,10 +106,25 @@ public class GroupStatus {
   @javax.annotation.Nonnull
   private Long lagMs;
 
+  public static final String SERIALIZED_NAME_LEASED = "leased";
+  @SerializedName(SERIALIZED_NAME_LEASED)
+  @javax.annotation.Nonnull
+  private Long leased;
+
+  public static final String SERIALIZED_NAME_WAITING = "waiting";
+  @SerializedName(SERIALIZED_NAME_WAITING)
+  @javax.annotation.Nonnull
+  private Long waiting;
+
   public static final String SERIALIZED_NAME_PARKED = "parked";
   @SerializedName(SERIALIZED_NAME_PARKED)
   @javax.annotation.Nonnull
   private Long parked;
+
+  public static final String SERIALIZED_NAME_LONGEST_RUNNING = "longestRunning";
+  @SerializedName(SERIALIZED_NAME_LONGEST_RUNNING)
+  @javax.annotation.Nullable
+  private RunningRecord longestRunning;
 
   public static final String SERIALIZED_NAME_UNKNOWN_PARTITIONS = "unknownPartitions";
   @SerializedName(SERIALIZED_NAME_UNKNOWN_PARTITIONS)
@@ -336,6 +358,25 @@ public class GroupStatus {
   }
 
 
+  public GroupStatus verdict(@javax.annotation.Nonnull GroupVerdict verdict) {
+    this.verdict = verdict;
+    return this;
+  }
+
+  /**
+   * Get verdict
+   * @return verdict
+   */
+  @javax.annotation.Nonnull
+  public GroupVerdict getVerdict() {
+    return verdict;
+  }
+
+  public void setVerdict(@javax.annotation.Nonnull GroupVerdict verdict) {
+    this.verdict = verdict;
+  }
+
+
   public GroupStatus lag(@javax.annotation.Nonnull Long lag) {
     this.lag = lag;
     return this;
@@ -378,13 +419,55 @@ public class GroupStatus {
   }
 
 
+  public GroupStatus leased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
+    return this;
+  }
+
+  /**
+   * Records that are running. Of a member, only the first in each partition counts.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leased
+   */
+  @javax.annotation.Nonnull
+  public Long getLeased() {
+    return leased;
+  }
+
+  public void setLeased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
+  }
+
+
+  public GroupStatus waiting(@javax.annotation.Nonnull Long waiting) {
+    this.waiting = waiting;
+    return this;
+  }
+
+  /**
+   * Records that wait for a retry, or for an earlier record with the same key.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return waiting
+   */
+  @javax.annotation.Nonnull
+  public Long getWaiting() {
+    return waiting;
+  }
+
+  public void setWaiting(@javax.annotation.Nonnull Long waiting) {
+    this.waiting = waiting;
+  }
+
+
   public GroupStatus parked(@javax.annotation.Nonnull Long parked) {
     this.parked = parked;
     return this;
   }
 
   /**
-   * Records that have used up their attempts.
+   * Records that have used up their attempts, or that were parked on purpose.
    * minimum: 0
    * maximum: 9007199254740991
    * @return parked
@@ -396,6 +479,25 @@ public class GroupStatus {
 
   public void setParked(@javax.annotation.Nonnull Long parked) {
     this.parked = parked;
+  }
+
+
+  public GroupStatus longestRunning(@javax.annotation.Nullable RunningRecord longestRunning) {
+    this.longestRunning = longestRunning;
+    return this;
+  }
+
+  /**
+   * Get longestRunning
+   * @return longestRunning
+   */
+  @javax.annotation.Nullable
+  public RunningRecord getLongestRunning() {
+    return longestRunning;
+  }
+
+  public void setLongestRunning(@javax.annotation.Nullable RunningRecord longestRunning) {
+    this.longestRunning = longestRunning;
   }
 
 
@@ -694,9 +796,13 @@ public class GroupStatus {
         Objects.equals(this.paused, groupStatus.paused) &&
         Objects.equals(this.id, groupStatus.id) &&
         Objects.equals(this.config, groupStatus.config) &&
+        Objects.equals(this.verdict, groupStatus.verdict) &&
         Objects.equals(this.lag, groupStatus.lag) &&
         Objects.equals(this.lagMs, groupStatus.lagMs) &&
+        Objects.equals(this.leased, groupStatus.leased) &&
+        Objects.equals(this.waiting, groupStatus.waiting) &&
         Objects.equals(this.parked, groupStatus.parked) &&
+        Objects.equals(this.longestRunning, groupStatus.longestRunning) &&
         Objects.equals(this.unknownPartitions, groupStatus.unknownPartitions) &&
         Objects.equals(this.stuckPartitions, groupStatus.stuckPartitions) &&
         Objects.equals(this.fetches, groupStatus.fetches) &&
@@ -713,7 +819,7 @@ public class GroupStatus {
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, topic, mode, paused, id, config, lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, coordinator, open, lost, members, partitions, additionalProperties);
+    return Objects.hash(name, topic, mode, paused, id, config, verdict, lag, lagMs, leased, waiting, parked, longestRunning, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, coordinator, open, lost, members, partitions, additionalProperties);
   }
 
   @Override
@@ -726,9 +832,13 @@ public class GroupStatus {
     sb.append("    paused: ").append(toIndentedString(paused)).append("\n");
     sb.append("    id: ").append(toIndentedString(id)).append("\n");
     sb.append("    config: ").append(toIndentedString(config)).append("\n");
+    sb.append("    verdict: ").append(toIndentedString(verdict)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    lagMs: ").append(toIndentedString(lagMs)).append("\n");
+    sb.append("    leased: ").append(toIndentedString(leased)).append("\n");
+    sb.append("    waiting: ").append(toIndentedString(waiting)).append("\n");
     sb.append("    parked: ").append(toIndentedString(parked)).append("\n");
+    sb.append("    longestRunning: ").append(toIndentedString(longestRunning)).append("\n");
     sb.append("    unknownPartitions: ").append(toIndentedString(unknownPartitions)).append("\n");
     sb.append("    stuckPartitions: ").append(toIndentedString(stuckPartitions)).append("\n");
     sb.append("    fetches: ").append(toIndentedString(fetches)).append("\n");
@@ -759,10 +869,10 @@ public class GroupStatus {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "verdict", "lag", "lagMs", "leased", "waiting", "parked", "longestRunning", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "id", "config", "verdict", "lag", "lagMs", "leased", "waiting", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt", "coordinator", "open", "lost", "members", "partitions"));
   }
 
   /**
@@ -798,6 +908,12 @@ public class GroupStatus {
       }
       // validate the required field `config`
       GroupConfig.validateJsonElement(jsonObj.get("config"));
+      // validate the required field `verdict`
+      GroupVerdict.validateJsonElement(jsonObj.get("verdict"));
+      // validate the optional field `longestRunning`
+      if (jsonObj.get("longestRunning") != null && !jsonObj.get("longestRunning").isJsonNull()) {
+        RunningRecord.validateJsonElement(jsonObj.get("longestRunning"));
+      }
       if ((jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) && !jsonObj.get("blockedBy").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `blockedBy` to be a primitive type in the JSON string but got `%s`", jsonObj.get("blockedBy").toString()));
       }

@@ -21,6 +21,8 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.GroupMode;
 import dev.synod.client.generated.model.GroupRates;
+import dev.synod.client.generated.model.GroupVerdict;
+import dev.synod.client.generated.model.RunningRecord;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.util.Arrays;
@@ -79,6 +81,11 @@ public class GroupSummary {
   @javax.annotation.Nonnull
   private Long members;
 
+  public static final String SERIALIZED_NAME_VERDICT = "verdict";
+  @SerializedName(SERIALIZED_NAME_VERDICT)
+  @javax.annotation.Nonnull
+  private GroupVerdict verdict;
+
   public static final String SERIALIZED_NAME_LAG = "lag";
   @SerializedName(SERIALIZED_NAME_LAG)
   @javax.annotation.Nonnull
@@ -89,10 +96,25 @@ public class GroupSummary {
   @javax.annotation.Nonnull
   private Long lagMs;
 
+  public static final String SERIALIZED_NAME_LEASED = "leased";
+  @SerializedName(SERIALIZED_NAME_LEASED)
+  @javax.annotation.Nonnull
+  private Long leased;
+
+  public static final String SERIALIZED_NAME_WAITING = "waiting";
+  @SerializedName(SERIALIZED_NAME_WAITING)
+  @javax.annotation.Nonnull
+  private Long waiting;
+
   public static final String SERIALIZED_NAME_PARKED = "parked";
   @SerializedName(SERIALIZED_NAME_PARKED)
   @javax.annotation.Nonnull
   private Long parked;
+
+  public static final String SERIALIZED_NAME_LONGEST_RUNNING = "longestRunning";
+  @SerializedName(SERIALIZED_NAME_LONGEST_RUNNING)
+  @javax.annotation.Nullable
+  private RunningRecord longestRunning;
 
   public static final String SERIALIZED_NAME_UNKNOWN_PARTITIONS = "unknownPartitions";
   @SerializedName(SERIALIZED_NAME_UNKNOWN_PARTITIONS)
@@ -284,6 +306,25 @@ public class GroupSummary {
   }
 
 
+  public GroupSummary verdict(@javax.annotation.Nonnull GroupVerdict verdict) {
+    this.verdict = verdict;
+    return this;
+  }
+
+  /**
+   * Get verdict
+   * @return verdict
+   */
+  @javax.annotation.Nonnull
+  public GroupVerdict getVerdict() {
+    return verdict;
+  }
+
+  public void setVerdict(@javax.annotation.Nonnull GroupVerdict verdict) {
+    this.verdict = verdict;
+  }
+
+
   public GroupSummary lag(@javax.annotation.Nonnull Long lag) {
     this.lag = lag;
     return this;
@@ -326,13 +367,55 @@ public class GroupSummary {
   }
 
 
+  public GroupSummary leased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
+    return this;
+  }
+
+  /**
+   * Records that are running. Of a member, only the first in each partition counts.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leased
+   */
+  @javax.annotation.Nonnull
+  public Long getLeased() {
+    return leased;
+  }
+
+  public void setLeased(@javax.annotation.Nonnull Long leased) {
+    this.leased = leased;
+  }
+
+
+  public GroupSummary waiting(@javax.annotation.Nonnull Long waiting) {
+    this.waiting = waiting;
+    return this;
+  }
+
+  /**
+   * Records that wait for a retry, or for an earlier record with the same key.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return waiting
+   */
+  @javax.annotation.Nonnull
+  public Long getWaiting() {
+    return waiting;
+  }
+
+  public void setWaiting(@javax.annotation.Nonnull Long waiting) {
+    this.waiting = waiting;
+  }
+
+
   public GroupSummary parked(@javax.annotation.Nonnull Long parked) {
     this.parked = parked;
     return this;
   }
 
   /**
-   * Records that have used up their attempts.
+   * Records that have used up their attempts, or that were parked on purpose.
    * minimum: 0
    * maximum: 9007199254740991
    * @return parked
@@ -344,6 +427,25 @@ public class GroupSummary {
 
   public void setParked(@javax.annotation.Nonnull Long parked) {
     this.parked = parked;
+  }
+
+
+  public GroupSummary longestRunning(@javax.annotation.Nullable RunningRecord longestRunning) {
+    this.longestRunning = longestRunning;
+    return this;
+  }
+
+  /**
+   * Get longestRunning
+   * @return longestRunning
+   */
+  @javax.annotation.Nullable
+  public RunningRecord getLongestRunning() {
+    return longestRunning;
+  }
+
+  public void setLongestRunning(@javax.annotation.Nullable RunningRecord longestRunning) {
+    this.longestRunning = longestRunning;
   }
 
 
@@ -526,9 +628,13 @@ public class GroupSummary {
         Objects.equals(this.mode, groupSummary.mode) &&
         Objects.equals(this.paused, groupSummary.paused) &&
         Objects.equals(this.members, groupSummary.members) &&
+        Objects.equals(this.verdict, groupSummary.verdict) &&
         Objects.equals(this.lag, groupSummary.lag) &&
         Objects.equals(this.lagMs, groupSummary.lagMs) &&
+        Objects.equals(this.leased, groupSummary.leased) &&
+        Objects.equals(this.waiting, groupSummary.waiting) &&
         Objects.equals(this.parked, groupSummary.parked) &&
+        Objects.equals(this.longestRunning, groupSummary.longestRunning) &&
         Objects.equals(this.unknownPartitions, groupSummary.unknownPartitions) &&
         Objects.equals(this.stuckPartitions, groupSummary.stuckPartitions) &&
         Objects.equals(this.fetches, groupSummary.fetches) &&
@@ -540,7 +646,7 @@ public class GroupSummary {
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, topic, mode, paused, members, lag, lagMs, parked, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, additionalProperties);
+    return Objects.hash(name, topic, mode, paused, members, verdict, lag, lagMs, leased, waiting, parked, longestRunning, unknownPartitions, stuckPartitions, fetches, blockedBy, rates, usedAt, additionalProperties);
   }
 
   @Override
@@ -552,9 +658,13 @@ public class GroupSummary {
     sb.append("    mode: ").append(toIndentedString(mode)).append("\n");
     sb.append("    paused: ").append(toIndentedString(paused)).append("\n");
     sb.append("    members: ").append(toIndentedString(members)).append("\n");
+    sb.append("    verdict: ").append(toIndentedString(verdict)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    lagMs: ").append(toIndentedString(lagMs)).append("\n");
+    sb.append("    leased: ").append(toIndentedString(leased)).append("\n");
+    sb.append("    waiting: ").append(toIndentedString(waiting)).append("\n");
     sb.append("    parked: ").append(toIndentedString(parked)).append("\n");
+    sb.append("    longestRunning: ").append(toIndentedString(longestRunning)).append("\n");
     sb.append("    unknownPartitions: ").append(toIndentedString(unknownPartitions)).append("\n");
     sb.append("    stuckPartitions: ").append(toIndentedString(stuckPartitions)).append("\n");
     sb.append("    fetches: ").append(toIndentedString(fetches)).append("\n");
@@ -580,10 +690,10 @@ public class GroupSummary {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "verdict", "lag", "lagMs", "leased", "waiting", "parked", "longestRunning", "unknownPartitions", "stuckPartitions", "fetches", "blockedBy", "rates", "usedAt"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "lag", "lagMs", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "topic", "mode", "paused", "members", "verdict", "lag", "lagMs", "leased", "waiting", "parked", "unknownPartitions", "stuckPartitions", "fetches", "usedAt"));
   }
 
   /**
@@ -614,6 +724,12 @@ public class GroupSummary {
       }
       // validate the required field `mode`
       GroupMode.validateJsonElement(jsonObj.get("mode"));
+      // validate the required field `verdict`
+      GroupVerdict.validateJsonElement(jsonObj.get("verdict"));
+      // validate the optional field `longestRunning`
+      if (jsonObj.get("longestRunning") != null && !jsonObj.get("longestRunning").isJsonNull()) {
+        RunningRecord.validateJsonElement(jsonObj.get("longestRunning"));
+      }
       if ((jsonObj.get("blockedBy") != null && !jsonObj.get("blockedBy").isJsonNull()) && !jsonObj.get("blockedBy").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `blockedBy` to be a primitive type in the JSON string but got `%s`", jsonObj.get("blockedBy").toString()));
       }

@@ -130,6 +130,8 @@ public class RevokedFrame {
     
     LEASE("lease"),
     
+    UNCONFIRMED("unconfirmed"),
+    
     SEEK("seek"),
     
     FAILED("failed"),

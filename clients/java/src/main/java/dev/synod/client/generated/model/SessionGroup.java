@@ -67,6 +67,11 @@ public class SessionGroup {
   @javax.annotation.Nullable
   private String member;
 
+  public static final String SERIALIZED_NAME_ID = "id";
+  @SerializedName(SERIALIZED_NAME_ID)
+  @javax.annotation.Nullable
+  private String id;
+
   /**
    * With &#x60;auto&#x60;, a record is acknowledged as soon as the client has received it. Default: manual.
    */
@@ -173,7 +178,7 @@ public class SessionGroup {
   }
 
   /**
-   * The name of a member of an ordered group.
+   * The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
    * @return member
    */
   @javax.annotation.Nullable
@@ -183,6 +188,25 @@ public class SessionGroup {
 
   public void setMember(@javax.annotation.Nullable String member) {
     this.member = member;
+  }
+
+
+  public SessionGroup id(@javax.annotation.Nullable String id) {
+    this.id = id;
+    return this;
+  }
+
+  /**
+   * When reconnecting: the &#x60;groupId&#x60; of &#x60;subscribed&#x60;. The group is then never created.
+   * @return id
+   */
+  @javax.annotation.Nullable
+  public String getId() {
+    return id;
+  }
+
+  public void setId(@javax.annotation.Nullable String id) {
+    this.id = id;
   }
 
 
@@ -218,12 +242,13 @@ public class SessionGroup {
     return Objects.equals(this.name, sessionGroup.name) &&
         Objects.equals(this.mode, sessionGroup.mode) &&
         Objects.equals(this.member, sessionGroup.member) &&
+        Objects.equals(this.id, sessionGroup.id) &&
         Objects.equals(this.ack, sessionGroup.ack);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(name, mode, member, ack);
+    return Objects.hash(name, mode, member, id, ack);
   }
 
   @Override
@@ -233,6 +258,7 @@ public class SessionGroup {
     sb.append("    name: ").append(toIndentedString(name)).append("\n");
     sb.append("    mode: ").append(toIndentedString(mode)).append("\n");
     sb.append("    member: ").append(toIndentedString(member)).append("\n");
+    sb.append("    id: ").append(toIndentedString(id)).append("\n");
     sb.append("    ack: ").append(toIndentedString(ack)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -252,7 +278,7 @@ public class SessionGroup {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("name", "mode", "member", "ack"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "mode", "member", "id", "ack"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("name"));
@@ -295,6 +321,9 @@ public class SessionGroup {
       }
       if ((jsonObj.get("member") != null && !jsonObj.get("member").isJsonNull()) && !jsonObj.get("member").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `member` to be a primitive type in the JSON string but got `%s`", jsonObj.get("member").toString()));
+      }
+      if ((jsonObj.get("id") != null && !jsonObj.get("id").isJsonNull()) && !jsonObj.get("id").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `id` to be a primitive type in the JSON string but got `%s`", jsonObj.get("id").toString()));
       }
       if ((jsonObj.get("ack") != null && !jsonObj.get("ack").isJsonNull()) && !jsonObj.get("ack").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `ack` to be a primitive type in the JSON string but got `%s`", jsonObj.get("ack").toString()));

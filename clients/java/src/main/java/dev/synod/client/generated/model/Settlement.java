@@ -74,6 +74,11 @@ public class Settlement {
   @javax.annotation.Nullable
   private List<String> released = new ArrayList<>();
 
+  public static final String SERIALIZED_NAME_DELAY_MS = "delayMs";
+  @SerializedName(SERIALIZED_NAME_DELAY_MS)
+  @javax.annotation.Nullable
+  private Long delayMs;
+
   /**
    * The outcome of all records that neither this nor an earlier request names.
    */
@@ -230,7 +235,7 @@ public class Settlement {
   }
 
   /**
-   * Records whose work never began. This does not count as an attempt.
+   * Records to deliver again after &#x60;delayMs&#x60;. This does not count as an attempt.
    * @return released
    */
   @javax.annotation.Nullable
@@ -240,6 +245,27 @@ public class Settlement {
 
   public void setReleased(@javax.annotation.Nullable List<String> released) {
     this.released = released;
+  }
+
+
+  public Settlement delayMs(@javax.annotation.Nullable Long delayMs) {
+    this.delayMs = delayMs;
+    return this;
+  }
+
+  /**
+   * How long released records wait. Default: 1000.
+   * minimum: 0
+   * maximum: 43200000
+   * @return delayMs
+   */
+  @javax.annotation.Nullable
+  public Long getDelayMs() {
+    return delayMs;
+  }
+
+  public void setDelayMs(@javax.annotation.Nullable Long delayMs) {
+    this.delayMs = delayMs;
   }
 
 
@@ -295,13 +321,14 @@ public class Settlement {
         Objects.equals(this.done, settlement.done) &&
         Objects.equals(this.failed, settlement.failed) &&
         Objects.equals(this.released, settlement.released) &&
+        Objects.equals(this.delayMs, settlement.delayMs) &&
         Objects.equals(this.rest, settlement.rest) &&
         Objects.equals(this.extend, settlement.extend);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(delivery, done, failed, released, rest, extend);
+    return Objects.hash(delivery, done, failed, released, delayMs, rest, extend);
   }
 
   @Override
@@ -312,6 +339,7 @@ public class Settlement {
     sb.append("    done: ").append(toIndentedString(done)).append("\n");
     sb.append("    failed: ").append(toIndentedString(failed)).append("\n");
     sb.append("    released: ").append(toIndentedString(released)).append("\n");
+    sb.append("    delayMs: ").append(toIndentedString(delayMs)).append("\n");
     sb.append("    rest: ").append(toIndentedString(rest)).append("\n");
     sb.append("    extend: ").append(toIndentedString(extend)).append("\n");
     sb.append("}");
@@ -332,7 +360,7 @@ public class Settlement {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("delivery", "done", "failed", "released", "rest", "extend"));
+    openapiFields = new HashSet<String>(Arrays.asList("delivery", "done", "failed", "released", "delayMs", "rest", "extend"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("delivery"));

@@ -66,6 +66,11 @@ public class SettlementFailure {
   @javax.annotation.Nullable
   private String reason;
 
+  public static final String SERIALIZED_NAME_PARK = "park";
+  @SerializedName(SERIALIZED_NAME_PARK)
+  @javax.annotation.Nullable
+  private Boolean park;
+
   public SettlementFailure() {
   }
 
@@ -115,7 +120,7 @@ public class SettlementFailure {
   }
 
   /**
-   * Shown if the record is parked. The broker keeps the first 200 bytes.
+   * Shown to operators. The broker keeps the first 200 bytes.
    * @return reason
    */
   @javax.annotation.Nullable
@@ -125,6 +130,25 @@ public class SettlementFailure {
 
   public void setReason(@javax.annotation.Nullable String reason) {
     this.reason = reason;
+  }
+
+
+  public SettlementFailure park(@javax.annotation.Nullable Boolean park) {
+    this.park = park;
+    return this;
+  }
+
+  /**
+   * Another attempt cannot help: park the record at once.
+   * @return park
+   */
+  @javax.annotation.Nullable
+  public Boolean getPark() {
+    return park;
+  }
+
+  public void setPark(@javax.annotation.Nullable Boolean park) {
+    this.park = park;
   }
 
 
@@ -140,12 +164,13 @@ public class SettlementFailure {
     SettlementFailure settlementFailure = (SettlementFailure) o;
     return Objects.equals(this.record, settlementFailure.record) &&
         Objects.equals(this.delayMs, settlementFailure.delayMs) &&
-        Objects.equals(this.reason, settlementFailure.reason);
+        Objects.equals(this.reason, settlementFailure.reason) &&
+        Objects.equals(this.park, settlementFailure.park);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(record, delayMs, reason);
+    return Objects.hash(record, delayMs, reason, park);
   }
 
   @Override
@@ -155,6 +180,7 @@ public class SettlementFailure {
     sb.append("    record: ").append(toIndentedString(record)).append("\n");
     sb.append("    delayMs: ").append(toIndentedString(delayMs)).append("\n");
     sb.append("    reason: ").append(toIndentedString(reason)).append("\n");
+    sb.append("    park: ").append(toIndentedString(park)).append("\n");
     sb.append("}");
     return sb.toString();
   }
@@ -173,7 +199,7 @@ public class SettlementFailure {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("record", "delayMs", "reason"));
+    openapiFields = new HashSet<String>(Arrays.asList("record", "delayMs", "reason", "park"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("record"));

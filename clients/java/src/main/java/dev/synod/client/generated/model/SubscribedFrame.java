@@ -152,6 +152,21 @@ public class SubscribedFrame {
   @javax.annotation.Nullable
   private Long leaseMs;
 
+  public static final String SERIALIZED_NAME_TIMEOUT_MS = "timeoutMs";
+  @SerializedName(SERIALIZED_NAME_TIMEOUT_MS)
+  @javax.annotation.Nullable
+  private Long timeoutMs;
+
+  public static final String SERIALIZED_NAME_GROUP_ID = "groupId";
+  @SerializedName(SERIALIZED_NAME_GROUP_ID)
+  @javax.annotation.Nullable
+  private String groupId;
+
+  public static final String SERIALIZED_NAME_TOPIC_ID = "topicId";
+  @SerializedName(SERIALIZED_NAME_TOPIC_ID)
+  @javax.annotation.Nullable
+  private String topicId;
+
   public SubscribedFrame() {
   }
 
@@ -304,7 +319,7 @@ public class SubscribedFrame {
   }
 
   /**
-   * The name of a member of an ordered group.
+   * The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
    * @return member
    */
   @javax.annotation.Nullable
@@ -335,6 +350,65 @@ public class SubscribedFrame {
 
   public void setLeaseMs(@javax.annotation.Nullable Long leaseMs) {
     this.leaseMs = leaseMs;
+  }
+
+
+  public SubscribedFrame timeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+    return this;
+  }
+
+  /**
+   * Groups only: how long one attempt may take, if there is a limit.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return timeoutMs
+   */
+  @javax.annotation.Nullable
+  public Long getTimeoutMs() {
+    return timeoutMs;
+  }
+
+  public void setTimeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+  }
+
+
+  public SubscribedFrame groupId(@javax.annotation.Nullable String groupId) {
+    this.groupId = groupId;
+    return this;
+  }
+
+  /**
+   * Groups only: changes if the group is deleted and created again.
+   * @return groupId
+   */
+  @javax.annotation.Nullable
+  public String getGroupId() {
+    return groupId;
+  }
+
+  public void setGroupId(@javax.annotation.Nullable String groupId) {
+    this.groupId = groupId;
+  }
+
+
+  public SubscribedFrame topicId(@javax.annotation.Nullable String topicId) {
+    this.topicId = topicId;
+    return this;
+  }
+
+  /**
+   * Changes if the topic is created again, here or in another cluster, which reuses its offsets.
+   * @return topicId
+   */
+  @javax.annotation.Nullable
+  public String getTopicId() {
+    return topicId;
+  }
+
+  public void setTopicId(@javax.annotation.Nullable String topicId) {
+    this.topicId = topicId;
   }
 
   /**
@@ -400,13 +474,16 @@ public class SubscribedFrame {
         Objects.equals(this.cursor, subscribedFrame.cursor) &&
         Objects.equals(this.mode, subscribedFrame.mode) &&
         Objects.equals(this.member, subscribedFrame.member) &&
-        Objects.equals(this.leaseMs, subscribedFrame.leaseMs)&&
+        Objects.equals(this.leaseMs, subscribedFrame.leaseMs) &&
+        Objects.equals(this.timeoutMs, subscribedFrame.timeoutMs) &&
+        Objects.equals(this.groupId, subscribedFrame.groupId) &&
+        Objects.equals(this.topicId, subscribedFrame.topicId)&&
         Objects.equals(this.additionalProperties, subscribedFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, id, sid, epoch, positions, cursor, mode, member, leaseMs, additionalProperties);
+    return Objects.hash(type, id, sid, epoch, positions, cursor, mode, member, leaseMs, timeoutMs, groupId, topicId, additionalProperties);
   }
 
   @Override
@@ -422,6 +499,9 @@ public class SubscribedFrame {
     sb.append("    mode: ").append(toIndentedString(mode)).append("\n");
     sb.append("    member: ").append(toIndentedString(member)).append("\n");
     sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
+    sb.append("    timeoutMs: ").append(toIndentedString(timeoutMs)).append("\n");
+    sb.append("    groupId: ").append(toIndentedString(groupId)).append("\n");
+    sb.append("    topicId: ").append(toIndentedString(topicId)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -441,7 +521,7 @@ public class SubscribedFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions", "cursor", "mode", "member", "leaseMs"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions", "cursor", "mode", "member", "leaseMs", "timeoutMs", "groupId", "topicId"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions"));
@@ -497,6 +577,12 @@ public class SubscribedFrame {
       }
       if ((jsonObj.get("member") != null && !jsonObj.get("member").isJsonNull()) && !jsonObj.get("member").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `member` to be a primitive type in the JSON string but got `%s`", jsonObj.get("member").toString()));
+      }
+      if ((jsonObj.get("groupId") != null && !jsonObj.get("groupId").isJsonNull()) && !jsonObj.get("groupId").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `groupId` to be a primitive type in the JSON string but got `%s`", jsonObj.get("groupId").toString()));
+      }
+      if ((jsonObj.get("topicId") != null && !jsonObj.get("topicId").isJsonNull()) && !jsonObj.get("topicId").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `topicId` to be a primitive type in the JSON string but got `%s`", jsonObj.get("topicId").toString()));
       }
   }
 

@@ -72,6 +72,11 @@ public class SubscriptionState {
   @javax.annotation.Nullable
   private Long leaseMs;
 
+  public static final String SERIALIZED_NAME_TIMEOUT_MS = "timeoutMs";
+  @SerializedName(SERIALIZED_NAME_TIMEOUT_MS)
+  @javax.annotation.Nullable
+  private Long timeoutMs;
+
   public static final String SERIALIZED_NAME_CREDIT_LEFT = "creditLeft";
   @SerializedName(SERIALIZED_NAME_CREDIT_LEFT)
   @javax.annotation.Nonnull
@@ -162,6 +167,27 @@ public class SubscriptionState {
   }
 
 
+  public SubscriptionState timeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+    return this;
+  }
+
+  /**
+   * Groups only: how long one attempt may take, if there is a limit.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return timeoutMs
+   */
+  @javax.annotation.Nullable
+  public Long getTimeoutMs() {
+    return timeoutMs;
+  }
+
+  public void setTimeoutMs(@javax.annotation.Nullable Long timeoutMs) {
+    this.timeoutMs = timeoutMs;
+  }
+
+
   public SubscriptionState creditLeft(@javax.annotation.Nonnull SubscriptionStateCreditLeft creditLeft) {
     this.creditLeft = creditLeft;
     return this;
@@ -239,13 +265,14 @@ public class SubscriptionState {
         Objects.equals(this.highWatermark, subscriptionState.highWatermark) &&
         Objects.equals(this.lag, subscriptionState.lag) &&
         Objects.equals(this.leaseMs, subscriptionState.leaseMs) &&
+        Objects.equals(this.timeoutMs, subscriptionState.timeoutMs) &&
         Objects.equals(this.creditLeft, subscriptionState.creditLeft)&&
         Objects.equals(this.additionalProperties, subscriptionState.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(sid, highWatermark, lag, leaseMs, creditLeft, additionalProperties);
+    return Objects.hash(sid, highWatermark, lag, leaseMs, timeoutMs, creditLeft, additionalProperties);
   }
 
   @Override
@@ -256,6 +283,7 @@ public class SubscriptionState {
     sb.append("    highWatermark: ").append(toIndentedString(highWatermark)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
+    sb.append("    timeoutMs: ").append(toIndentedString(timeoutMs)).append("\n");
     sb.append("    creditLeft: ").append(toIndentedString(creditLeft)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -276,7 +304,7 @@ public class SubscriptionState {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "leaseMs", "creditLeft"));
+    openapiFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "leaseMs", "timeoutMs", "creditLeft"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "creditLeft"));

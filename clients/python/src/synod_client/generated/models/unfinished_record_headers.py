@@ -6,12 +6,17 @@ from typing import Any, Self, TypeVar
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
-T = TypeVar("T", bound="ParkedRecordHeadersBase64")
+T = TypeVar("T", bound="UnfinishedRecordHeaders")
 
 
 @_attrs_define
-class ParkedRecordHeadersBase64:
-    """The headers whose values are not UTF-8, in base64."""
+class UnfinishedRecordHeaders:
+    """Names keep their case.
+
+    Example:
+        {'trace': 'abc'}
+
+    """
 
     additional_properties: dict[str, str] = _attrs_field(init=False, factory=dict)
 
@@ -25,10 +30,10 @@ class ParkedRecordHeadersBase64:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         d = dict(src_dict)
-        parked_record_headers_base_64 = cls()
+        unfinished_record_headers = cls()
 
-        parked_record_headers_base_64.additional_properties = d
-        return parked_record_headers_base_64
+        unfinished_record_headers.additional_properties = d
+        return unfinished_record_headers
 
     @property
     def additional_keys(self) -> list[str]:

@@ -19,11 +19,8 @@ import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
-import dev.synod.client.generated.model.ParkedRecord;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
@@ -50,66 +47,58 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * ParkedRecordList
+ * ListedHeader
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
-public class ParkedRecordList {
-  public static final String SERIALIZED_NAME_ITEMS = "items";
-  @SerializedName(SERIALIZED_NAME_ITEMS)
+public class ListedHeader {
+  public static final String SERIALIZED_NAME_NAME = "name";
+  @SerializedName(SERIALIZED_NAME_NAME)
   @javax.annotation.Nonnull
-  private List<ParkedRecord> items = new ArrayList<>();
+  private String name;
 
-  public static final String SERIALIZED_NAME_NEXT_PAGE_TOKEN = "nextPageToken";
-  @SerializedName(SERIALIZED_NAME_NEXT_PAGE_TOKEN)
-  @javax.annotation.Nullable
-  private String nextPageToken;
+  public static final String SERIALIZED_NAME_BASE64 = "base64";
+  @SerializedName(SERIALIZED_NAME_BASE64)
+  @javax.annotation.Nonnull
+  private String base64;
 
-  public ParkedRecordList() {
+  public ListedHeader() {
   }
 
-  public ParkedRecordList items(@javax.annotation.Nonnull List<ParkedRecord> items) {
-    this.items = items;
-    return this;
-  }
-
-  public ParkedRecordList addItemsItem(ParkedRecord itemsItem) {
-    if (this.items == null) {
-      this.items = new ArrayList<>();
-    }
-    this.items.add(itemsItem);
+  public ListedHeader name(@javax.annotation.Nonnull String name) {
+    this.name = name;
     return this;
   }
 
   /**
-   * Get items
-   * @return items
+   * Get name
+   * @return name
    */
   @javax.annotation.Nonnull
-  public List<ParkedRecord> getItems() {
-    return items;
+  public String getName() {
+    return name;
   }
 
-  public void setItems(@javax.annotation.Nonnull List<ParkedRecord> items) {
-    this.items = items;
+  public void setName(@javax.annotation.Nonnull String name) {
+    this.name = name;
   }
 
 
-  public ParkedRecordList nextPageToken(@javax.annotation.Nullable String nextPageToken) {
-    this.nextPageToken = nextPageToken;
+  public ListedHeader base64(@javax.annotation.Nonnull String base64) {
+    this.base64 = base64;
     return this;
   }
 
   /**
-   * The &#x60;pageToken&#x60; for the next page. Omitted on the last page.
-   * @return nextPageToken
+   * Get base64
+   * @return base64
    */
-  @javax.annotation.Nullable
-  public String getNextPageToken() {
-    return nextPageToken;
+  @javax.annotation.Nonnull
+  public String getBase64() {
+    return base64;
   }
 
-  public void setNextPageToken(@javax.annotation.Nullable String nextPageToken) {
-    this.nextPageToken = nextPageToken;
+  public void setBase64(@javax.annotation.Nonnull String base64) {
+    this.base64 = base64;
   }
 
   /**
@@ -125,9 +114,9 @@ public class ParkedRecordList {
    *
    * @param key name of the property
    * @param value value of the property
-   * @return the ParkedRecordList instance itself
+   * @return the ListedHeader instance itself
    */
-  public ParkedRecordList putAdditionalProperty(String key, Object value) {
+  public ListedHeader putAdditionalProperty(String key, Object value) {
     if (this.additionalProperties == null) {
         this.additionalProperties = new HashMap<String, Object>();
     }
@@ -166,23 +155,23 @@ public class ParkedRecordList {
     if (o == null || getClass() != o.getClass()) {
       return false;
     }
-    ParkedRecordList parkedRecordList = (ParkedRecordList) o;
-    return Objects.equals(this.items, parkedRecordList.items) &&
-        Objects.equals(this.nextPageToken, parkedRecordList.nextPageToken)&&
-        Objects.equals(this.additionalProperties, parkedRecordList.additionalProperties);
+    ListedHeader listedHeader = (ListedHeader) o;
+    return Objects.equals(this.name, listedHeader.name) &&
+        Objects.equals(this.base64, listedHeader.base64)&&
+        Objects.equals(this.additionalProperties, listedHeader.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(items, nextPageToken, additionalProperties);
+    return Objects.hash(name, base64, additionalProperties);
   }
 
   @Override
   public String toString() {
     StringBuilder sb = new StringBuilder();
-    sb.append("class ParkedRecordList {\n");
-    sb.append("    items: ").append(toIndentedString(items)).append("\n");
-    sb.append("    nextPageToken: ").append(toIndentedString(nextPageToken)).append("\n");
+    sb.append("class ListedHeader {\n");
+    sb.append("    name: ").append(toIndentedString(name)).append("\n");
+    sb.append("    base64: ").append(toIndentedString(base64)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -202,44 +191,37 @@ public class ParkedRecordList {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("items", "nextPageToken"));
+    openapiFields = new HashSet<String>(Arrays.asList("name", "base64"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("items"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("name", "base64"));
   }
 
   /**
    * Validates the JSON Element and throws an exception if issues found
    *
    * @param jsonElement JSON Element
-   * @throws IOException if the JSON Element is invalid with respect to ParkedRecordList
+   * @throws IOException if the JSON Element is invalid with respect to ListedHeader
    */
   public static void validateJsonElement(JsonElement jsonElement) throws IOException {
       if (jsonElement == null) {
-        if (!ParkedRecordList.openapiRequiredFields.isEmpty()) { // has required fields but JSON element is null
-          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field(s) %s in ParkedRecordList is not found in the empty JSON string", ParkedRecordList.openapiRequiredFields.toString()));
+        if (!ListedHeader.openapiRequiredFields.isEmpty()) { // has required fields but JSON element is null
+          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field(s) %s in ListedHeader is not found in the empty JSON string", ListedHeader.openapiRequiredFields.toString()));
         }
       }
 
       // check to make sure all required properties/fields are present in the JSON string
-      for (String requiredField : ParkedRecordList.openapiRequiredFields) {
+      for (String requiredField : ListedHeader.openapiRequiredFields) {
         if (jsonElement.getAsJsonObject().get(requiredField) == null) {
           throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field `%s` is not found in the JSON string: %s", requiredField, jsonElement.toString()));
         }
       }
         JsonObject jsonObj = jsonElement.getAsJsonObject();
-      if (jsonObj.get("items") != null) {
-        if (!jsonObj.get("items").isJsonArray()) {
-          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `items` to be an array in the JSON string but got `%s`", jsonObj.get("items").toString()));
-        }
-        JsonArray jsonArrayitems = jsonObj.getAsJsonArray("items");
-        // validate the required field `items` (array)
-        for (int i = 0; i < jsonArrayitems.size(); i++) {
-          ParkedRecord.validateJsonElement(jsonArrayitems.get(i));
-        }
+      if (!jsonObj.get("name").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `name` to be a primitive type in the JSON string but got `%s`", jsonObj.get("name").toString()));
       }
-      if ((jsonObj.get("nextPageToken") != null && !jsonObj.get("nextPageToken").isJsonNull()) && !jsonObj.get("nextPageToken").isJsonPrimitive()) {
-        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `nextPageToken` to be a primitive type in the JSON string but got `%s`", jsonObj.get("nextPageToken").toString()));
+      if (!jsonObj.get("base64").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `base64` to be a primitive type in the JSON string but got `%s`", jsonObj.get("base64").toString()));
       }
   }
 
@@ -247,16 +229,16 @@ public class ParkedRecordList {
     @SuppressWarnings("unchecked")
     @Override
     public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
-       if (!ParkedRecordList.class.isAssignableFrom(type.getRawType())) {
-         return null; // this class only serializes 'ParkedRecordList' and its subtypes
+       if (!ListedHeader.class.isAssignableFrom(type.getRawType())) {
+         return null; // this class only serializes 'ListedHeader' and its subtypes
        }
        final TypeAdapter<JsonElement> elementAdapter = gson.getAdapter(JsonElement.class);
-       final TypeAdapter<ParkedRecordList> thisAdapter
-                        = gson.getDelegateAdapter(this, TypeToken.get(ParkedRecordList.class));
+       final TypeAdapter<ListedHeader> thisAdapter
+                        = gson.getDelegateAdapter(this, TypeToken.get(ListedHeader.class));
 
-       return (TypeAdapter<T>) new TypeAdapter<ParkedRecordList>() {
+       return (TypeAdapter<T>) new TypeAdapter<ListedHeader>() {
            @Override
-           public void write(JsonWriter out, ParkedRecordList value) throws IOException {
+           public void write(JsonWriter out, ListedHeader value) throws IOException {
              JsonObject obj = thisAdapter.toJsonTree(value).getAsJsonObject();
              obj.remove("additionalProperties");
              // serialize additional properties
@@ -286,12 +268,12 @@ public class ParkedRecordList {
            }
 
            @Override
-           public ParkedRecordList read(JsonReader in) throws IOException {
+           public ListedHeader read(JsonReader in) throws IOException {
              JsonElement jsonElement = elementAdapter.read(in);
              validateJsonElement(jsonElement);
              JsonObject jsonObj = jsonElement.getAsJsonObject();
              // store additional fields in the deserialized instance
-             ParkedRecordList instance = thisAdapter.fromJsonTree(jsonObj);
+             ListedHeader instance = thisAdapter.fromJsonTree(jsonObj);
              for (Map.Entry<String, JsonElement> entry : jsonObj.entrySet()) {
                if (!openapiFields.contains(entry.getKey())) {
                  if (entry.getValue().isJsonPrimitive()) { // primitive type
@@ -318,18 +300,18 @@ public class ParkedRecordList {
   }
 
   /**
-   * Create an instance of ParkedRecordList given an JSON string
+   * Create an instance of ListedHeader given an JSON string
    *
    * @param jsonString JSON string
-   * @return An instance of ParkedRecordList
-   * @throws IOException if the JSON string is invalid with respect to ParkedRecordList
+   * @return An instance of ListedHeader
+   * @throws IOException if the JSON string is invalid with respect to ListedHeader
    */
-  public static ParkedRecordList fromJson(String jsonString) throws IOException {
-    return JSON.getGson().fromJson(jsonString, ParkedRecordList.class);
+  public static ListedHeader fromJson(String jsonString) throws IOException {
+    return JSON.getGson().fromJson(jsonString, ListedHeader.class);
   }
 
   /**
-   * Convert an instance of ParkedRecordList to an JSON string
+   * Convert an instance of ListedHeader to an JSON string
    *
    * @return JSON string
    */

@@ -9,21 +9,23 @@ from attrs import field as _attrs_field
 from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
-    from ..models.parked_record import ParkedRecord
+    from ..models.unfinished_record import UnfinishedRecord
 
 
-T = TypeVar("T", bound="ParkedRecordList")
+T = TypeVar("T", bound="UnfinishedRecordList")
 
 
 @_attrs_define
-class ParkedRecordList:
+class UnfinishedRecordList:
     """
     Attributes:
-        items (list[ParkedRecord]):
+        items (list[UnfinishedRecord]):
+        total (int): The records on all pages.
         next_page_token (str | Unset): The `pageToken` for the next page. Omitted on the last page.
     """
 
-    items: list[ParkedRecord]
+    items: list[UnfinishedRecord]
+    total: int
     next_page_token: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
@@ -33,6 +35,8 @@ class ParkedRecordList:
             items_item = items_item_data.to_dict()
             items.append(items_item)
 
+        total = self.total
+
         next_page_token = self.next_page_token
 
         field_dict: dict[str, Any] = {}
@@ -40,6 +44,7 @@ class ParkedRecordList:
         field_dict.update(
             {
                 "items": items,
+                "total": total,
             }
         )
         if next_page_token is not UNSET:
@@ -49,25 +54,28 @@ class ParkedRecordList:
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
-        from ..models.parked_record import ParkedRecord
+        from ..models.unfinished_record import UnfinishedRecord
 
         d = dict(src_dict)
         items = []
         _items = d.pop("items")
         for items_item_data in _items:
-            items_item = ParkedRecord.from_dict(items_item_data)
+            items_item = UnfinishedRecord.from_dict(items_item_data)
 
             items.append(items_item)
 
+        total = d.pop("total")
+
         next_page_token = d.pop("nextPageToken", UNSET)
 
-        parked_record_list = cls(
+        unfinished_record_list = cls(
             items=items,
+            total=total,
             next_page_token=next_page_token,
         )
 
-        parked_record_list.additional_properties = d
-        return parked_record_list
+        unfinished_record_list.additional_properties = d
+        return unfinished_record_list
 
     @property
     def additional_keys(self) -> list[str]:

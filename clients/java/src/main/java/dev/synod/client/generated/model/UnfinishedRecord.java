@@ -50,10 +50,10 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * ParkedRecord
+ * UnfinishedRecord
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
-public class ParkedRecord {
+public class UnfinishedRecord {
   public static final String SERIALIZED_NAME_TOPIC = "topic";
   @SerializedName(SERIALIZED_NAME_TOPIC)
   @javax.annotation.Nonnull
@@ -119,6 +119,11 @@ public class ParkedRecord {
   @javax.annotation.Nullable
   private Boolean trimmed;
 
+  public static final String SERIALIZED_NAME_HIDDEN = "hidden";
+  @SerializedName(SERIALIZED_NAME_HIDDEN)
+  @javax.annotation.Nullable
+  private Boolean hidden;
+
   public static final String SERIALIZED_NAME_ATTEMPTS = "attempts";
   @SerializedName(SERIALIZED_NAME_ATTEMPTS)
   @javax.annotation.Nonnull
@@ -129,15 +134,30 @@ public class ParkedRecord {
   @javax.annotation.Nullable
   private String reason;
 
+  public static final String SERIALIZED_NAME_HOLDER = "holder";
+  @SerializedName(SERIALIZED_NAME_HOLDER)
+  @javax.annotation.Nullable
+  private String holder;
+
+  public static final String SERIALIZED_NAME_LEASED_AT = "leasedAt";
+  @SerializedName(SERIALIZED_NAME_LEASED_AT)
+  @javax.annotation.Nullable
+  private OffsetDateTime leasedAt;
+
+  public static final String SERIALIZED_NAME_NEXT_ATTEMPT_AT = "nextAttemptAt";
+  @SerializedName(SERIALIZED_NAME_NEXT_ATTEMPT_AT)
+  @javax.annotation.Nullable
+  private OffsetDateTime nextAttemptAt;
+
   public static final String SERIALIZED_NAME_PARKED_AT = "parkedAt";
   @SerializedName(SERIALIZED_NAME_PARKED_AT)
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   private OffsetDateTime parkedAt;
 
-  public ParkedRecord() {
+  public UnfinishedRecord() {
   }
 
-  public ParkedRecord topic(@javax.annotation.Nonnull String topic) {
+  public UnfinishedRecord topic(@javax.annotation.Nonnull String topic) {
     this.topic = topic;
     return this;
   }
@@ -156,7 +176,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord partition(@javax.annotation.Nonnull Long partition) {
+  public UnfinishedRecord partition(@javax.annotation.Nonnull Long partition) {
     this.partition = partition;
     return this;
   }
@@ -177,7 +197,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord offset(@javax.annotation.Nonnull Long offset) {
+  public UnfinishedRecord offset(@javax.annotation.Nonnull Long offset) {
     this.offset = offset;
     return this;
   }
@@ -198,7 +218,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord timestamp(@javax.annotation.Nullable OffsetDateTime timestamp) {
+  public UnfinishedRecord timestamp(@javax.annotation.Nullable OffsetDateTime timestamp) {
     this.timestamp = timestamp;
     return this;
   }
@@ -217,7 +237,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord key(@javax.annotation.Nullable String key) {
+  public UnfinishedRecord key(@javax.annotation.Nullable String key) {
     this.key = key;
     return this;
   }
@@ -236,7 +256,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord keyBase64(@javax.annotation.Nullable String keyBase64) {
+  public UnfinishedRecord keyBase64(@javax.annotation.Nullable String keyBase64) {
     this.keyBase64 = keyBase64;
     return this;
   }
@@ -255,7 +275,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord value(@javax.annotation.Nullable Object value) {
+  public UnfinishedRecord value(@javax.annotation.Nullable Object value) {
     this.value = value;
     return this;
   }
@@ -274,7 +294,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord text(@javax.annotation.Nullable String text) {
+  public UnfinishedRecord text(@javax.annotation.Nullable String text) {
     this.text = text;
     return this;
   }
@@ -293,7 +313,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord base64(@javax.annotation.Nullable String base64) {
+  public UnfinishedRecord base64(@javax.annotation.Nullable String base64) {
     this.base64 = base64;
     return this;
   }
@@ -312,7 +332,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord contentType(@javax.annotation.Nullable String contentType) {
+  public UnfinishedRecord contentType(@javax.annotation.Nullable String contentType) {
     this.contentType = contentType;
     return this;
   }
@@ -331,12 +351,12 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord headers(@javax.annotation.Nullable Map<String, String> headers) {
+  public UnfinishedRecord headers(@javax.annotation.Nullable Map<String, String> headers) {
     this.headers = headers;
     return this;
   }
 
-  public ParkedRecord putHeadersItem(String key, String headersItem) {
+  public UnfinishedRecord putHeadersItem(String key, String headersItem) {
     if (this.headers == null) {
       this.headers = new HashMap<>();
     }
@@ -358,12 +378,12 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord headersBase64(@javax.annotation.Nullable Map<String, String> headersBase64) {
+  public UnfinishedRecord headersBase64(@javax.annotation.Nullable Map<String, String> headersBase64) {
     this.headersBase64 = headersBase64;
     return this;
   }
 
-  public ParkedRecord putHeadersBase64Item(String key, String headersBase64Item) {
+  public UnfinishedRecord putHeadersBase64Item(String key, String headersBase64Item) {
     if (this.headersBase64 == null) {
       this.headersBase64 = new HashMap<>();
     }
@@ -385,7 +405,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord trimmed(@javax.annotation.Nullable Boolean trimmed) {
+  public UnfinishedRecord trimmed(@javax.annotation.Nullable Boolean trimmed) {
     this.trimmed = trimmed;
     return this;
   }
@@ -404,7 +424,26 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord attempts(@javax.annotation.Nonnull Long attempts) {
+  public UnfinishedRecord hidden(@javax.annotation.Nullable Boolean hidden) {
+    this.hidden = hidden;
+    return this;
+  }
+
+  /**
+   * The caller may not read the topic, so the timestamp and content are omitted.
+   * @return hidden
+   */
+  @javax.annotation.Nullable
+  public Boolean getHidden() {
+    return hidden;
+  }
+
+  public void setHidden(@javax.annotation.Nullable Boolean hidden) {
+    this.hidden = hidden;
+  }
+
+
+  public UnfinishedRecord attempts(@javax.annotation.Nonnull Long attempts) {
     this.attempts = attempts;
     return this;
   }
@@ -425,7 +464,7 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord reason(@javax.annotation.Nullable String reason) {
+  public UnfinishedRecord reason(@javax.annotation.Nullable String reason) {
     this.reason = reason;
     return this;
   }
@@ -444,21 +483,78 @@ public class ParkedRecord {
   }
 
 
-  public ParkedRecord parkedAt(@javax.annotation.Nonnull OffsetDateTime parkedAt) {
+  public UnfinishedRecord holder(@javax.annotation.Nullable String holder) {
+    this.holder = holder;
+    return this;
+  }
+
+  /**
+   * Leased: the name of the worker, if it gave one.
+   * @return holder
+   */
+  @javax.annotation.Nullable
+  public String getHolder() {
+    return holder;
+  }
+
+  public void setHolder(@javax.annotation.Nullable String holder) {
+    this.holder = holder;
+  }
+
+
+  public UnfinishedRecord leasedAt(@javax.annotation.Nullable OffsetDateTime leasedAt) {
+    this.leasedAt = leasedAt;
+    return this;
+  }
+
+  /**
+   * Leased: since when. Omitted for members, which report only positions.
+   * @return leasedAt
+   */
+  @javax.annotation.Nullable
+  public OffsetDateTime getLeasedAt() {
+    return leasedAt;
+  }
+
+  public void setLeasedAt(@javax.annotation.Nullable OffsetDateTime leasedAt) {
+    this.leasedAt = leasedAt;
+  }
+
+
+  public UnfinishedRecord nextAttemptAt(@javax.annotation.Nullable OffsetDateTime nextAttemptAt) {
+    this.nextAttemptAt = nextAttemptAt;
+    return this;
+  }
+
+  /**
+   * Waiting: from when a worker can get it. Omitted while it waits for an earlier record with its key.
+   * @return nextAttemptAt
+   */
+  @javax.annotation.Nullable
+  public OffsetDateTime getNextAttemptAt() {
+    return nextAttemptAt;
+  }
+
+  public void setNextAttemptAt(@javax.annotation.Nullable OffsetDateTime nextAttemptAt) {
+    this.nextAttemptAt = nextAttemptAt;
+  }
+
+
+  public UnfinishedRecord parkedAt(@javax.annotation.Nullable OffsetDateTime parkedAt) {
     this.parkedAt = parkedAt;
     return this;
   }
 
   /**
-   * When the record was parked.
+   * Parked: since when.
    * @return parkedAt
    */
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   public OffsetDateTime getParkedAt() {
     return parkedAt;
   }
 
-  public void setParkedAt(@javax.annotation.Nonnull OffsetDateTime parkedAt) {
+  public void setParkedAt(@javax.annotation.Nullable OffsetDateTime parkedAt) {
     this.parkedAt = parkedAt;
   }
 
@@ -475,9 +571,9 @@ public class ParkedRecord {
    *
    * @param key name of the property
    * @param value value of the property
-   * @return the ParkedRecord instance itself
+   * @return the UnfinishedRecord instance itself
    */
-  public ParkedRecord putAdditionalProperty(String key, Object value) {
+  public UnfinishedRecord putAdditionalProperty(String key, Object value) {
     if (this.additionalProperties == null) {
         this.additionalProperties = new HashMap<String, Object>();
     }
@@ -516,35 +612,39 @@ public class ParkedRecord {
     if (o == null || getClass() != o.getClass()) {
       return false;
     }
-    ParkedRecord parkedRecord = (ParkedRecord) o;
-    return Objects.equals(this.topic, parkedRecord.topic) &&
-        Objects.equals(this.partition, parkedRecord.partition) &&
-        Objects.equals(this.offset, parkedRecord.offset) &&
-        Objects.equals(this.timestamp, parkedRecord.timestamp) &&
-        Objects.equals(this.key, parkedRecord.key) &&
-        Objects.equals(this.keyBase64, parkedRecord.keyBase64) &&
-        Objects.equals(this.value, parkedRecord.value) &&
-        Objects.equals(this.text, parkedRecord.text) &&
-        Objects.equals(this.base64, parkedRecord.base64) &&
-        Objects.equals(this.contentType, parkedRecord.contentType) &&
-        Objects.equals(this.headers, parkedRecord.headers) &&
-        Objects.equals(this.headersBase64, parkedRecord.headersBase64) &&
-        Objects.equals(this.trimmed, parkedRecord.trimmed) &&
-        Objects.equals(this.attempts, parkedRecord.attempts) &&
-        Objects.equals(this.reason, parkedRecord.reason) &&
-        Objects.equals(this.parkedAt, parkedRecord.parkedAt)&&
-        Objects.equals(this.additionalProperties, parkedRecord.additionalProperties);
+    UnfinishedRecord unfinishedRecord = (UnfinishedRecord) o;
+    return Objects.equals(this.topic, unfinishedRecord.topic) &&
+        Objects.equals(this.partition, unfinishedRecord.partition) &&
+        Objects.equals(this.offset, unfinishedRecord.offset) &&
+        Objects.equals(this.timestamp, unfinishedRecord.timestamp) &&
+        Objects.equals(this.key, unfinishedRecord.key) &&
+        Objects.equals(this.keyBase64, unfinishedRecord.keyBase64) &&
+        Objects.equals(this.value, unfinishedRecord.value) &&
+        Objects.equals(this.text, unfinishedRecord.text) &&
+        Objects.equals(this.base64, unfinishedRecord.base64) &&
+        Objects.equals(this.contentType, unfinishedRecord.contentType) &&
+        Objects.equals(this.headers, unfinishedRecord.headers) &&
+        Objects.equals(this.headersBase64, unfinishedRecord.headersBase64) &&
+        Objects.equals(this.trimmed, unfinishedRecord.trimmed) &&
+        Objects.equals(this.hidden, unfinishedRecord.hidden) &&
+        Objects.equals(this.attempts, unfinishedRecord.attempts) &&
+        Objects.equals(this.reason, unfinishedRecord.reason) &&
+        Objects.equals(this.holder, unfinishedRecord.holder) &&
+        Objects.equals(this.leasedAt, unfinishedRecord.leasedAt) &&
+        Objects.equals(this.nextAttemptAt, unfinishedRecord.nextAttemptAt) &&
+        Objects.equals(this.parkedAt, unfinishedRecord.parkedAt)&&
+        Objects.equals(this.additionalProperties, unfinishedRecord.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, value, text, base64, contentType, headers, headersBase64, trimmed, attempts, reason, parkedAt, additionalProperties);
+    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, value, text, base64, contentType, headers, headersBase64, trimmed, hidden, attempts, reason, holder, leasedAt, nextAttemptAt, parkedAt, additionalProperties);
   }
 
   @Override
   public String toString() {
     StringBuilder sb = new StringBuilder();
-    sb.append("class ParkedRecord {\n");
+    sb.append("class UnfinishedRecord {\n");
     sb.append("    topic: ").append(toIndentedString(topic)).append("\n");
     sb.append("    partition: ").append(toIndentedString(partition)).append("\n");
     sb.append("    offset: ").append(toIndentedString(offset)).append("\n");
@@ -558,8 +658,12 @@ public class ParkedRecord {
     sb.append("    headers: ").append(toIndentedString(headers)).append("\n");
     sb.append("    headersBase64: ").append(toIndentedString(headersBase64)).append("\n");
     sb.append("    trimmed: ").append(toIndentedString(trimmed)).append("\n");
+    sb.append("    hidden: ").append(toIndentedString(hidden)).append("\n");
     sb.append("    attempts: ").append(toIndentedString(attempts)).append("\n");
     sb.append("    reason: ").append(toIndentedString(reason)).append("\n");
+    sb.append("    holder: ").append(toIndentedString(holder)).append("\n");
+    sb.append("    leasedAt: ").append(toIndentedString(leasedAt)).append("\n");
+    sb.append("    nextAttemptAt: ").append(toIndentedString(nextAttemptAt)).append("\n");
     sb.append("    parkedAt: ").append(toIndentedString(parkedAt)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -580,27 +684,27 @@ public class ParkedRecord {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "value", "text", "base64", "contentType", "headers", "headersBase64", "trimmed", "attempts", "reason", "parkedAt"));
+    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "value", "text", "base64", "contentType", "headers", "headersBase64", "trimmed", "hidden", "attempts", "reason", "holder", "leasedAt", "nextAttemptAt", "parkedAt"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "attempts", "parkedAt"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "attempts"));
   }
 
   /**
    * Validates the JSON Element and throws an exception if issues found
    *
    * @param jsonElement JSON Element
-   * @throws IOException if the JSON Element is invalid with respect to ParkedRecord
+   * @throws IOException if the JSON Element is invalid with respect to UnfinishedRecord
    */
   public static void validateJsonElement(JsonElement jsonElement) throws IOException {
       if (jsonElement == null) {
-        if (!ParkedRecord.openapiRequiredFields.isEmpty()) { // has required fields but JSON element is null
-          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field(s) %s in ParkedRecord is not found in the empty JSON string", ParkedRecord.openapiRequiredFields.toString()));
+        if (!UnfinishedRecord.openapiRequiredFields.isEmpty()) { // has required fields but JSON element is null
+          throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field(s) %s in UnfinishedRecord is not found in the empty JSON string", UnfinishedRecord.openapiRequiredFields.toString()));
         }
       }
 
       // check to make sure all required properties/fields are present in the JSON string
-      for (String requiredField : ParkedRecord.openapiRequiredFields) {
+      for (String requiredField : UnfinishedRecord.openapiRequiredFields) {
         if (jsonElement.getAsJsonObject().get(requiredField) == null) {
           throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "The required field `%s` is not found in the JSON string: %s", requiredField, jsonElement.toString()));
         }
@@ -627,22 +731,25 @@ public class ParkedRecord {
       if ((jsonObj.get("reason") != null && !jsonObj.get("reason").isJsonNull()) && !jsonObj.get("reason").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `reason` to be a primitive type in the JSON string but got `%s`", jsonObj.get("reason").toString()));
       }
+      if ((jsonObj.get("holder") != null && !jsonObj.get("holder").isJsonNull()) && !jsonObj.get("holder").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `holder` to be a primitive type in the JSON string but got `%s`", jsonObj.get("holder").toString()));
+      }
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {
     @SuppressWarnings("unchecked")
     @Override
     public <T> TypeAdapter<T> create(Gson gson, TypeToken<T> type) {
-       if (!ParkedRecord.class.isAssignableFrom(type.getRawType())) {
-         return null; // this class only serializes 'ParkedRecord' and its subtypes
+       if (!UnfinishedRecord.class.isAssignableFrom(type.getRawType())) {
+         return null; // this class only serializes 'UnfinishedRecord' and its subtypes
        }
        final TypeAdapter<JsonElement> elementAdapter = gson.getAdapter(JsonElement.class);
-       final TypeAdapter<ParkedRecord> thisAdapter
-                        = gson.getDelegateAdapter(this, TypeToken.get(ParkedRecord.class));
+       final TypeAdapter<UnfinishedRecord> thisAdapter
+                        = gson.getDelegateAdapter(this, TypeToken.get(UnfinishedRecord.class));
 
-       return (TypeAdapter<T>) new TypeAdapter<ParkedRecord>() {
+       return (TypeAdapter<T>) new TypeAdapter<UnfinishedRecord>() {
            @Override
-           public void write(JsonWriter out, ParkedRecord value) throws IOException {
+           public void write(JsonWriter out, UnfinishedRecord value) throws IOException {
              JsonObject obj = thisAdapter.toJsonTree(value).getAsJsonObject();
              obj.remove("additionalProperties");
              // serialize additional properties
@@ -672,12 +779,12 @@ public class ParkedRecord {
            }
 
            @Override
-           public ParkedRecord read(JsonReader in) throws IOException {
+           public UnfinishedRecord read(JsonReader in) throws IOException {
              JsonElement jsonElement = elementAdapter.read(in);
              validateJsonElement(jsonElement);
              JsonObject jsonObj = jsonElement.getAsJsonObject();
              // store additional fields in the deserialized instance
-             ParkedRecord instance = thisAdapter.fromJsonTree(jsonObj);
+             UnfinishedRecord instance = thisAdapter.fromJsonTree(jsonObj);
              for (Map.Entry<String, JsonElement> entry : jsonObj.entrySet()) {
                if (!openapiFields.contains(entry.getKey())) {
                  if (entry.getValue().isJsonPrimitive()) { // primitive type
@@ -704,18 +811,18 @@ public class ParkedRecord {
   }
 
   /**
-   * Create an instance of ParkedRecord given an JSON string
+   * Create an instance of UnfinishedRecord given an JSON string
    *
    * @param jsonString JSON string
-   * @return An instance of ParkedRecord
-   * @throws IOException if the JSON string is invalid with respect to ParkedRecord
+   * @return An instance of UnfinishedRecord
+   * @throws IOException if the JSON string is invalid with respect to UnfinishedRecord
    */
-  public static ParkedRecord fromJson(String jsonString) throws IOException {
-    return JSON.getGson().fromJson(jsonString, ParkedRecord.class);
+  public static UnfinishedRecord fromJson(String jsonString) throws IOException {
+    return JSON.getGson().fromJson(jsonString, UnfinishedRecord.class);
   }
 
   /**
-   * Convert an instance of ParkedRecord to an JSON string
+   * Convert an instance of UnfinishedRecord to an JSON string
    *
    * @return JSON string
    */

@@ -6,17 +6,12 @@ from typing import Any, Self, TypeVar
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
-T = TypeVar("T", bound="ParkedRecordHeaders")
+T = TypeVar("T", bound="UnfinishedRecordHeadersBase64")
 
 
 @_attrs_define
-class ParkedRecordHeaders:
-    """Names keep their case.
-
-    Example:
-        {'trace': 'abc'}
-
-    """
+class UnfinishedRecordHeadersBase64:
+    """The headers whose values are not UTF-8, in base64."""
 
     additional_properties: dict[str, str] = _attrs_field(init=False, factory=dict)
 
@@ -30,10 +25,10 @@ class ParkedRecordHeaders:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         d = dict(src_dict)
-        parked_record_headers = cls()
+        unfinished_record_headers_base_64 = cls()
 
-        parked_record_headers.additional_properties = d
-        return parked_record_headers
+        unfinished_record_headers_base_64.additional_properties = d
+        return unfinished_record_headers_base_64
 
     @property
     def additional_keys(self) -> list[str]:

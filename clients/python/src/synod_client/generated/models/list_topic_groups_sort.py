@@ -1,0 +1,9 @@
+from enum import StrEnum
+
+
+class ListTopicGroupsSort(StrEnum):
+    NAME = "name"
+    STATE = "state"
+
+    def __str__(self) -> str:
+        return str(self.value)
