@@ -4286,7 +4286,7 @@ components:
           type: integer
           minimum: -9007199254740991
           maximum: 9007199254740991
-          description: "`after` minus `before`. Positive: records are skipped. Negative: records are delivered again."
+          description: "Positive: records are skipped, including those that wait for their key. Negative: records are delivered again."
           format: int64
       required:
         - partition

@@ -78,8 +78,8 @@ export class Deliveries {
   async settle(ref: GroupRef, settlement: Settlement): Promise<Settled> {
     const { clock } = this.#host
     const sentAtMs = clock.nowMs()
-    const { settled, lost, leaseMs } = await this.#send(ref, settleCommand(ref, settlement))
-    return { settled, lost, leaseMs: leaseMs && Math.max(0, Math.floor(sentAtMs + leaseMs - clock.nowMs())) }
+    const { leaseMs, ...result } = await this.#send(ref, settleCommand(ref, settlement))
+    return { ...result, leaseMs: leaseMs && Math.max(0, Math.floor(sentAtMs + leaseMs - clock.nowMs())) }
   }
 
   async fetch(ref: GroupRef, options: FetchRequest): Promise<Fetched> {

@@ -185,6 +185,8 @@ export interface Settled {
   readonly lost: readonly RecordId[]
   /** The new lease, if it was extended. */
   readonly leaseMs: number | undefined
+  /** The group's settings, if an extension was requested. */
+  readonly terms?: LeaseTerms | undefined
 }
 
 /** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */

@@ -21,7 +21,8 @@ export interface GroupInfo {
   readonly paused: boolean
   /** Changes with every change by an administrator. Used as the ETag. */
   readonly revision: number
-  readonly positions: readonly GroupPosition[]
+  /** `heldByKey`: with `order: key`, the records before the position that wait for an earlier one of their key. */
+  readonly positions: readonly (GroupPosition & { readonly heldByKey?: number })[]
 }
 
 /** Worst first. The coordinator decides which one applies to a group. */

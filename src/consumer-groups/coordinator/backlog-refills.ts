@@ -2,7 +2,7 @@ import { endOf } from '../consumed/record-reader.ts'
 import type { Backlog, Group } from '../machine/state.ts'
 import { hasCode, ignoreExpected } from './errors.ts'
 import type { Leadership } from './leadership.ts'
-import { keyHash } from './lease-logs.ts'
+import { keyHashes } from './lease-logs.ts'
 
 /** What one refill reads at most. The records of a key can be far apart, and then it takes several. */
 const READ_MAX = { records: 10_000, bytes: 4 * 1024 * 1024 }
@@ -63,8 +63,9 @@ async function findOffsets({ host, machine }: Leadership, backlog: Backlog) {
   let to = from
   for (let bytes = 0; to < end && offsets.length < wanted && bytes < READ_MAX.bytes;) {
     const batch = await host.reader.batchAt(topic, partition, to)
+    const hashes = keyHashes(batch)
     for (const stop = Math.min(end, endOf(batch)); to < stop && offsets.length < wanted; to++)
-      if (keyHash(batch.records[to - batch.baseOffset]!) === key) offsets.push(to)
+      if (hashes[to - batch.baseOffset] === key) offsets.push(to)
     bytes += batch.byteLength
   }
   return { to, offsets }

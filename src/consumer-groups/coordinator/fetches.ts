@@ -1,6 +1,6 @@
 import { groupConfigDiffers, SynodError } from '../../errors.ts'
 import type { Settled } from '../../types/consumer-groups.ts'
-import { groupDifferences } from '../../types/group-settings.ts'
+import { groupDifferences, termsOf } from '../../types/group-settings.ts'
 import type { SettleCommand } from '../machine/commands.ts'
 import type { Group } from '../machine/state.ts'
 import { groupNotFound, hasCode, overloaded } from './errors.ts'
@@ -44,9 +44,14 @@ export class Fetches {
   /** `leaseMs` counts from the arrival of the call. */
   async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
     const at = this.#leadership.time.atMs()
-    await this.#reach(key, [command])
+    const { config } = await this.#reach(key, [command])
     const { settled, lost, expiresAt } = await this.#leadership.submit(command)
-    return { settled, lost, leaseMs: expiresAt && expiresAt - at }
+    return {
+      settled,
+      lost,
+      leaseMs: expiresAt && expiresAt - at,
+      ...(command.extend === true && { terms: termsOf(config) }),
+    }
   }
 
   async fetch(call: FetchCall): Promise<FetchReply> {

@@ -1,7 +1,7 @@
 // Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
 import { crc32 } from 'node:zlib'
 import { GROUP_LIMITS } from '../../types/group-settings.ts'
-import type { StoredRecord } from '../../types/record.ts'
+import type { CommittedBatch } from '../../types/record.ts'
 import { endOf } from '../consumed/record-reader.ts'
 import type { LogRange } from '../machine/commands.ts'
 import { inTurn, unreadCount } from '../machine/policy.ts'
@@ -11,6 +11,8 @@ import type { Leadership } from './leadership.ts'
 
 /** The size of the records that one lease reads for their keys. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024
+
+const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
 
 /** The next partitions in turn that have new records. `demand` includes the leases that will be applied first. */
 export function usableLogs(
@@ -59,8 +61,7 @@ export async function withKeys(
     for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
       const batch = await host.reader.batchAt(topic, log.partition, offset).catch(ignoreExpected)
       if (batch === undefined) break
-      for (const record of batch.records.slice(offset - batch.baseOffset, end - batch.baseOffset))
-        hashes.push(keyHash(record))
+      hashes.push(...keyHashes(batch).slice(offset - batch.baseOffset, end - batch.baseOffset))
       offset = endOf(batch)
       bytes += batch.byteLength
     }
@@ -70,6 +71,13 @@ export async function withKeys(
   return keyed
 }
 
-export function keyHash({ key }: StoredRecord): number | null {
-  return key === undefined ? null : crc32(key)
+/** Null for a record without a key. Each key with a backlog searches the same batches, so they are hashed once. */
+export function keyHashes(batch: CommittedBatch): readonly (number | null)[] {
+  let hashes = hashesByBatch.get(batch)
+  if (hashes === undefined)
+    hashesByBatch.set(
+      batch,
+      (hashes = batch.records.map(({ key }) => (key === undefined ? null : crc32(key)))),
+    )
+  return hashes
 }

@@ -96,7 +96,8 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
     logs: list(object({ ...LOG, end: natural, keys: optional(keys) })),
   },
   settle: {
-    delivery: natural,
+    // An open record that no delivery holds has the id 0.
+    delivery: integer(1, Number.MAX_SAFE_INTEGER),
     runs: runs(GROUP_LIMITS.recordsPerDelivery),
     ack: optional(runs(NAMED_RECORDS_MAX)),
     nack: optional(list(object({ ...RECORD, ...FAILURE }))),

@@ -157,8 +157,11 @@ export class GroupAdmin {
     group.alterRequests = [...group.alterRequests, request].slice(-REQUESTS_REMEMBERED)
     state.save(group)
     state.reassigned.add(group)
-    for (const { partition, nextOffset } of seek)
-      this.#modes[group.mode].seek(group.partitions[partition]!, nextOffset)
+    for (const { partition: index, nextOffset } of seek) {
+      const partition = group.partitions[index]!
+      if (config.order === 'key' && nextOffset === partition.next) this.#modes.queue.skipUntried(partition)
+      this.#modes[group.mode].seek(partition, nextOffset)
+    }
     return undefined
   }
 

@@ -7,9 +7,10 @@ import type { MemberView, PartitionView } from './views.ts'
 
 /** A seek that is still waiting already shows as the position. */
 export function groupInfo({ name, id, mode, config, paused, revision, partitions }: Group): GroupInfo {
-  const positions = partitions.map(({ index, next, seekTo }) => ({
-    partition: index,
-    nextOffset: seekTo ?? next,
+  const positions = partitions.map((partition) => ({
+    partition: partition.index,
+    nextOffset: partition.seekTo ?? partition.next,
+    ...(config.order === 'key' && { heldByKey: heldByKey(partition) }),
   }))
   return { name, id, mode, config, paused, revision, positions }
 }
@@ -109,6 +110,12 @@ export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
     counts.key += records.counts.waiting - records.ready.size
   }
   return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
+}
+
+function heldByKey({ records, backlogs }: Partition): number {
+  let count = records === undefined ? 0 : records.counts.waiting - records.ready.size
+  for (const backlog of backlogs?.values() ?? []) count += backlog.count
+  return count
 }
 
 function releaseInMs({ releaseBy }: Partition, at: number): number | undefined {

@@ -83,11 +83,7 @@ export class QueueRecords {
   }
 
   /** Returns the new end of the lease, unless the delivery has no record left to work on. */
-  extend(
-    group: Group,
-    { delivery: id, runs }: SettleCommand,
-    remaining: readonly RecordId[],
-  ): number | undefined {
+  extend(group: Group, { delivery: id }: SettleCommand, remaining: readonly RecordId[]): number | undefined {
     const state = this.#state
     const delivery = state.deliveryOf(group, id)
     if (delivery !== undefined)
@@ -95,7 +91,8 @@ export class QueueRecords {
         ? state.extend(delivery)
         : undefined
     // The worker was only late. Its work would be thrown away, although no other worker has begun it.
-    if (remaining.filter((record) => this.#revive(group, id, record)).length === 0) return undefined
+    const runs = toRuns(remaining.filter((record) => this.#revive(group, id, record)))
+    if (runs.length === 0) return undefined
     const { now } = state
     const expiresAt = leaseEndAt(group.config, now, now)
     const request = `revived ${id}`
@@ -197,6 +194,15 @@ export class QueueRecords {
     else this.#state.save(partition)
   }
 
+  /** The position runs ahead of the records that wait for their key. A seek to it means to skip them, like all earlier new ones. */
+  skipUntried(partition: Partition): void {
+    this.#backlogs.seek(partition, Infinity)
+    this.#state.closeRecords(
+      partition,
+      (_, { state, key, attempts }) => state === 'waiting' && key !== undefined && attempts === 0,
+    )
+  }
+
   /** A delivery that also has other records is still extended, so the seek takes its records away at `releaseBy`. */
   finishSeek(partition: Partition): void {
     const state = this.#state
@@ -240,8 +246,11 @@ export class QueueRecords {
     const record = find(group, id)
     if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
     // A time limit leaves no expiry behind.
-    if (record.expiries === 0 || isSought(group, id)) return false
-    if (record.key !== undefined && partition.records!.isKeyLeased(record.key)) return false
+    if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
+    if (group.leased >= (group.config.concurrencyMax ?? Infinity)) return false
+    // A parked record has let the later ones of its key pass.
+    if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
+      return false
     this.#state.setRecord(partition, id.offset, {
       ...record,
       state: 'leased',

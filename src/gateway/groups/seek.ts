@@ -40,7 +40,7 @@ const moveSchema = z
     before: count('The group’s next offset just before the seek.'),
     after: count('The group’s next offset after the seek.'),
     records: count(
-      '`after` minus `before`. Positive: records are skipped. Negative: records are delivered again.',
+      'Positive: records are skipped, including those that wait for their key. Negative: records are delivered again.',
       { min: Number.MIN_SAFE_INTEGER },
     ),
   })
@@ -85,8 +85,8 @@ export const SEEK_ENDPOINT = honoEndpoint({
       body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
     const positions = seek.map(({ partition, nextOffset: after }) => {
       // A partition that was just added starts at 0.
-      const before = group.positions[partition]?.nextOffset ?? 0
-      return { partition, before, after, records: after - before }
+      const { nextOffset: before = 0, heldByKey = 0 } = group.positions[partition] ?? {}
+      return { partition, before, after, records: after - before + (after >= before ? heldByKey : 0) }
     })
     c.header('ETag', groupEtag(ref, altered.group))
     return c.json({ positions, withinMs: altered.withinMs }, 200)

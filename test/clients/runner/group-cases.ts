@@ -27,6 +27,7 @@ const WAITING: readonly Entry[] = [
   ['group-limits', handlers.limits, 'queue'],
   ['group-operator', members.operator],
   ['group-batches', handlers.batches],
+  ['group-failed-batch', handlers.failedBatch],
   ['group-postpone', handlers.postpone],
 ]
 const WAITING_AT_ONCE = 4

@@ -129,6 +129,14 @@ export async function batches(scene: GroupScene): Promise<void> {
   await scene.until(({ lag, parked }) => lag === 0 && parked === 1)
 }
 
+export async function failedBatch(scene: GroupScene): Promise<void> {
+  await scene.create(1, 3, { retryMs: 0 })
+  const worker = scene.start('work-batch', { concurrency: 1 })
+  assert.equal(await worker.nextBatch(), '0@0:1 0@1:1 0@2:1')
+  worker.tell('0@0', 'throw')
+  assert.equal(await worker.nextBatch(), '0@0:2')
+}
+
 export async function batchLoop(scene: GroupScene): Promise<void> {
   await scene.create(1, 7)
   const worker = scene.start('loop-batch')

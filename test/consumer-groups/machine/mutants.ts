@@ -95,7 +95,6 @@ export const MUTANTS: Record<string, Install> = {
     group.isNewFirst = false
     return lease(group, command)
   }),
-  'a revived record overlaps with another one of its key': around(OpenRecords, 'isKeyLeased', () => false),
   'extensions pass the time limit': around(ShardState, 'extend', function (extend, delivery) {
     return extend(Object.assign(delivery, { leasedAt: this.now }))
   }),

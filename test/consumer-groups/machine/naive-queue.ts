@@ -123,6 +123,12 @@ export class NaiveQueue {
 
   seek(index: number, offset: number): void {
     const partition = this.partitions[index]!
+    const { records, start } = partition
+    const position = records.findIndex(({ state }) => state === 'new')
+    if (offset === (position < 0 ? records.length : Math.max(start, position)))
+      for (const record of this.inState('skipped', 'waiting'))
+        if (record.partition === index && this.#hasKey(record) && record.attempts === 0)
+          record.state = 'closed'
     partition.seekTo = offset
     const sought = this.inState('leased').filter(
       (record) => record.partition === index && this.#isSought(record),
@@ -146,7 +152,9 @@ export class NaiveQueue {
       const isKeyLeased =
         this.#hasKey(record) && records.some(({ key, state }) => key === record.key && state === 'leased')
       if (record.holder !== delivery || record.state === 'closed' || record.expiries === 0) continue
-      if (isKeyLeased || this.#isSought(record)) continue
+      if (isKeyLeased || (this.#hasKey(record) && record.state === 'parked') || this.#isSought(record))
+        continue
+      if (this.inState('leased').length === this.#config.concurrencyMax) continue
       Object.assign(record, { state: 'leased', leasedAt: this.#now, expiries: record.expiries - 1 })
     }
     const held = this.held(delivery)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parkedRecords, partitionView } from '../../../src/consumer-groups/machine/queries.ts'
 import { upTo } from '../../support/lists.ts'
-import { ALL_DONE, ALL_FAILED, EPOCH_MS, LEASE_MS, TestGroup, text } from './test-shard.ts'
+import { ALL_DONE, ALL_FAILED, EPOCH_MS, errorOf, LEASE_MS, TestGroup, text } from './test-shard.ts'
 
 const NONE = { why: 'no-records' }
 
@@ -233,11 +233,43 @@ test('a parked record frees its key, and waits for it again when it is replayed'
   assert.equal(text(group.lease()), '0@0')
 })
 
+test('a late extension does not revive a record while a replayed one of its key is leased', () => {
+  const group = keyed([7, 7])
+  group.settle(group.lease(), { rest: { as: 'failed', park: true } })
+  const late = group.lease()
+  group.shard.advance(LEASE_MS)
+  group.send({ kind: 'act', request: 'u', action: 'replay', runs: [[0, 0, 1]] })
+  assert.equal(text(group.lease()), '0@0')
+  assert.equal(text(group.settle(late, { extend: true }).lost), '0@1')
+})
+
 test('a busy key leaves room for other keys, and its backlog counts as lag', () => {
   const group = keyed([...upTo(500).fill(7), 8], { openMax: 4 })
   assert.equal(text(group.lease()), '0@0 0@500')
   assert.equal(group.state.open, 2)
   assert.equal(partitionView(group.state, 0, group.logs[0], 0).lag, 501)
+})
+
+test('a seek to the end skips the records that wait for their key', () => {
+  const group = keyed(upTo(500).fill(7))
+  const running = group.lease()
+  group.seek(0, 500)
+  group.settle(running, ALL_DONE)
+  assert.equal(partitionView(group.state, 0, group.logs[0], 0).lag, 0)
+})
+
+test('a forged token revives nothing, and holds nothing but its own records', () => {
+  const group = new TestGroup('queue', [2])
+  const { delivery } = group.lease(1)
+  group.shard.advance(LEASE_MS)
+  const runs = [
+    [0, 0, 2],
+    [0, 0, 1],
+    [7, 0, 1],
+  ] as const
+  assert.equal(errorOf(group.send({ kind: 'settle', delivery: 0, runs, extend: true })), 'invalid-field')
+  group.settle({ delivery, runs }, { extend: true })
+  assert.deepEqual([...group.state.deliveries.values()][0]!.runs, [[0, 0, 1]])
 })
 
 test('a record with an unknown key is not leased', () => {

@@ -272,7 +272,7 @@ func (c *Consumer) startJobs() {
 	for c.taker != nil && c.taker.idleCount() > 0 && c.link.isCurrent() && len(c.running) < jobsMax {
 		wait := c.options.Wait
 		if c.link.timeLimit > 0 {
-			wait = min(wait, c.link.timeLimit/2)
+			wait = min(wait, c.link.timeLimit/10)
 		}
 		leases := c.mode.take(time.Now().Add(-wait))
 		if leases == nil {

@@ -82,7 +82,7 @@ func (q *queue) resume() {
 func (q *queue) tick() {
 	// The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
 	if limit := q.link.timeLimit; q.link.isSubscribed && limit > 0 && len(q.ready) > 0 {
-		if time.Since(q.ready[0].receivedAt) >= min(q.wait, limit/2)+max(overdue, limit/10) {
+		if time.Since(q.ready[0].receivedAt) >= min(q.wait, limit/10)+max(overdue, limit/10) {
 			q.releaseIdle()
 		}
 	}
@@ -102,7 +102,14 @@ func (q *queue) creditFor(idleCount int) int {
 }
 
 func (q *queue) take(due time.Time) []*Lease {
-	if len(q.ready) == 0 || q.isInDoubt() || (len(q.ready) < q.limit && q.ready[0].receivedAt.After(due)) {
+	if len(q.ready) == 0 || q.isInDoubt() {
+		return nil
+	}
+	// A retried record is a batch of its own, so that it cannot be parked for the fault of another.
+	if at := slices.IndexFunc(q.ready[:min(len(q.ready), q.limit)], func(lease *Lease) bool { return lease.Attempt > 1 }); at >= 0 {
+		return shift(&q.ready, max(1, at))
+	}
+	if len(q.ready) < q.limit && q.ready[0].receivedAt.After(due) {
 		return nil
 	}
 	return shift(&q.ready, q.limit)

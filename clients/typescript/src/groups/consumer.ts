@@ -140,7 +140,7 @@ export class Consumer {
     const nowMs = this.#pulse()
     // Handlers that never wait for I/O must let the broker's frames in.
     if (!this.#link.isCurrent || nowMs - this.#listenedAtMs > 2 * TICK_MS || this.isStopping) return false
-    const leases = mode.take(nowMs - Math.min(this.#handlers.waitMs, this.#link.timeoutMs / 2))
+    const leases = mode.take(nowMs - Math.min(this.#handlers.waitMs, this.#link.timeoutMs / 10))
     if (leases === undefined) {
       this.#link.request(mode.creditFor(idleCount))
       return false

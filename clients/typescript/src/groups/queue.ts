@@ -72,7 +72,7 @@ export class QueueMode implements Mode {
     if (!this.#link.isSubscribed) return
     // The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
     const { timeoutMs } = this.#link
-    const patienceMs = Math.min(this.#waitMs, timeoutMs / 2) + Math.max(OVERDUE_MS, timeoutMs / 10)
+    const patienceMs = Math.min(this.#waitMs, timeoutMs / 10) + Math.max(OVERDUE_MS, timeoutMs / 10)
     if (nowMs >= (this.#ready[0]?.receivedAtMs ?? Infinity) + patienceMs) this.releaseIdle(nowMs)
     for (const delivery of this.#deliveries.values())
       if (nowMs >= delivery.extendedAtMs + delivery.leaseMs / 3) this.#extend(delivery, nowMs)
@@ -86,6 +86,9 @@ export class QueueMode implements Mode {
   take(dueMs: number): readonly Lease[] | undefined {
     const [first] = this.#ready
     if (first === undefined || this.#isInDoubt()) return undefined
+    // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
+    const retryAt = this.#limit === 1 ? -1 : this.#ready.findIndex(({ attempt }) => attempt > 1)
+    if (retryAt >= 0) return this.#ready.splice(0, Math.min(Math.max(1, retryAt), this.#limit))
     return this.#ready.length >= this.#limit || first.receivedAtMs <= dueMs ? this.#ready.splice(0, this.#limit) : undefined
   }
 

@@ -175,10 +175,12 @@ export class QueueConsumer implements Consumer {
     const isHeld = this.#held.remove(delivery, named)
     const isProgress = isHeld && named.length > 0 && named.length === settlement.done?.length
     if (!isProgress) this.#context.payWrite()
-    const { lost, leaseMs } = await (isHeld && (settlement.released?.length ?? 0) === 0
+    const { lost, leaseMs, terms } = await (isHeld && (settlement.released?.length ?? 0) === 0
       ? this.#settlements.add(settlement)
       : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
+    // A busy worker gets no delivery that would tell it of a new time limit.
+    if (terms !== undefined) this.#context.setTerms(terms)
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#context.timers.nowMs() + leaseMs
     return { lost, leaseMs }

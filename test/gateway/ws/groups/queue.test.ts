@@ -144,7 +144,7 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await scene.until(({ lag }) => lag, 880)
   })
 
-  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records', async (t) => {
+  test('concurrencyMax holds for all workers together, and a new time limit precedes the next records or extension', async (t) => {
     const scene = await open(t, { records: 9, config: { concurrencyMax: 3 } })
     const first = await scene.join({ credit: 2 })
     await first.received(2)
@@ -155,6 +155,9 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     await first.ack({ done: ['0@0', '0@1'] })
     await second.received(3)
     assert.equal(second.of('heartbeat').at(-1)!.subs[0]!.timeoutMs, 60_000)
+    await scene.call('PATCH', '/groups/g', { config: { timeoutMs: 90_000 } })
+    await second.ack({ extend: true })
+    assert.equal(second.of('heartbeat').at(-1)!.subs[0]!.timeoutMs, 90_000)
   })
 
   test('a worker that was frozen keeps its record, although it has credit left', async (t) => {

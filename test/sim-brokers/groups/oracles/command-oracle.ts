@@ -128,7 +128,9 @@ export class CommandOracle {
   /** The command that lets a waiting seek take effect can also acknowledge records, so this skips its delivery. */
   #checkSeek(old: PartitionSnapshot, current: PartitionSnapshot): void {
     const command = this.#command
-    for (const [offset, { state, delivery }] of old.records) {
+    for (const [offset, { state, delivery, key, attempts }] of old.records) {
+      if (command.kind === 'alter' && current.next === old.next && key !== undefined && attempts === 0)
+        continue
       if (offset >= current.next || offset < current.start) continue
       if (command.kind === 'settle' && command.delivery === delivery) continue
       if (state === 'parked' || current.next <= old.next)

@@ -167,7 +167,7 @@ class Consumer:
         # After a handler has blocked, the broker's frames come first.
         if not link.is_current or now - self._listened_at > 2 * _TICK:
             return None
-        if not (leases := self._mode.take(now - min(self.intake.wait, link.time_limit / 2))):
+        if not (leases := self._mode.take(now - min(self.intake.wait, link.time_limit / 10))):
             link.request(self._mode.credit_for(idle_count))
             return None
         # The broker counts the time limit of a queue from its delivery.

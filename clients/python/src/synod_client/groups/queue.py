@@ -86,7 +86,7 @@ class QueueMode:
         """Does not wait for earlier replies, which a busy process may not have read yet."""
         # The credit that a partial batch left over brings records while their handler is busy, and their time limit already runs.
         time_limit = self._link.time_limit
-        patience = min(self._wait, time_limit / 2) + max(_OVERDUE, time_limit / 10)
+        patience = min(self._wait, time_limit / 10) + max(_OVERDUE, time_limit / 10)
         if self._link.is_subscribed and self._ready and now >= self._ready[0].received_at + patience:
             self.release_idle(now)
         for token, delivery in self._deliveries.items():
@@ -99,10 +99,14 @@ class QueueMode:
 
     def take(self, due: float) -> Sequence[Lease]:
         ready = self._ready
-        if not ready or self._is_in_doubt() or (len(ready) < self._limit and ready[0].received_at > due):
+        if not ready or self._is_in_doubt():
             return []
-        leases = ready[: self._limit]
-        del ready[: self._limit]
+        # A retried record is a batch of its own, so that it cannot be parked for the fault of another.
+        retry_at = next((at for at, lease in enumerate(ready[: self._limit]) if lease.attempt > 1), None)
+        if retry_at is None and len(ready) < self._limit and ready[0].received_at > due:
+            return []
+        leases = ready[: self._limit if retry_at is None else max(1, retry_at)]
+        del ready[: len(leases)]
         return leases
 
     def report(self, leases: Sequence[Lease], now: float) -> None:

@@ -52,7 +52,7 @@ interface ConsumerMode {
 
     /** The wait must leave time for the work. */
     long waitMsUnder(long timeoutMs) {
-      return Math.min(waitMs, timeoutMs / 2);
+      return Math.min(waitMs, timeoutMs / 10);
     }
   }
 }

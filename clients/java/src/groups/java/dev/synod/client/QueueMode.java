@@ -114,11 +114,16 @@ final class QueueMode implements ConsumerMode {
 
   @Override
   public List<Lease> take(long nowMs) {
-    if (ready.isEmpty() || isInDoubt() || (ready.size() < intake.limit() && overdueMs(nowMs) < 0)) {
+    if (ready.isEmpty() || isInDoubt()) {
+      return List.of();
+    }
+    // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
+    long freshCount = ready.stream().limit(intake.limit()).takeWhile(lease -> lease.attempt == 1).count();
+    if (freshCount == ready.size() && freshCount < intake.limit() && overdueMs(nowMs) < 0) {
       return List.of();
     }
     List<Lease> leases = new ArrayList<>();
-    while (leases.size() < intake.limit() && !ready.isEmpty()) {
+    while (leases.size() < Math.max(1, freshCount)) {
       leases.add(ready.remove());
     }
     return leases;
