@@ -2199,7 +2199,7 @@ type GroupSeekPosition struct {
 	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
-	// Records `after` minus `before`. Positive: records are skipped. Negative: records are delivered again.
+	// Records Positive: records are skipped, including those that wait for their key. Negative: records are delivered again.
 	Records int64 `json:"records"`
 }
 

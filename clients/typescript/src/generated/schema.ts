@@ -3968,7 +3968,7 @@ export interface components {
             after: number;
             /**
              * Format: int64
-             * @description `after` minus `before`. Positive: records are skipped. Negative: records are delivered again.
+             * @description Positive: records are skipped, including those that wait for their key. Negative: records are delivered again.
              */
             records: number;
         };

@@ -16,7 +16,8 @@ class GroupSeekPosition:
         after (int): The group’s next offset after the seek.
         before (int): The group’s next offset just before the seek.
         partition (int): The partition number, starting at 0.
-        records (int): `after` minus `before`. Positive: records are skipped. Negative: records are delivered again.
+        records (int): Positive: records are skipped, including those that wait for their key. Negative: records are
+            delivered again.
     """
 
     after: int

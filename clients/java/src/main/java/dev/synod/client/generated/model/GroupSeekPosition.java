@@ -143,7 +143,7 @@ public class GroupSeekPosition {
   }
 
   /**
-   * &#x60;after&#x60; minus &#x60;before&#x60;. Positive: records are skipped. Negative: records are delivered again.
+   * Positive: records are skipped, including those that wait for their key. Negative: records are delivered again.
    * minimum: -9007199254740991
    * maximum: 9007199254740991
    * @return records
