@@ -3,7 +3,7 @@ import { CommandError, EXIT } from '../exit-codes.ts'
 import { countText, durationText } from '../output.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
-import { inOrder, resultLine, settle } from '../worker/record-results.ts'
+import { resultLine, type Report } from '../worker/record-results.ts'
 import { WorkerOutput } from '../worker/worker-output.ts'
 import { WorkerStop } from '../worker/worker-stop.ts'
 import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
@@ -31,11 +31,13 @@ Its exit code decides what happens to the record:
 The reason is the last message on its standard error.
 
 A line on file descriptor 3 overrides the exit code: done, fail REASON,
-park REASON or release DELAY. To postpone a record: echo release 10m >&3
+park REASON or release DELAY. To postpone a record, by at most 12 hours:
+  echo release 10m >&3
 
 With --batch, the command gets one line of JSON per record. Its exit code is
 for all of them, except those that it names by their "id":
   echo "0@17 park no such customer" >&3
+Such a line counts at once, even if the command later hangs or crashes.
 Exit code 65 parks only if one record is left, and is otherwise a failure.
 
 Limits belong to the group, and hold for all its workers:
@@ -119,17 +121,19 @@ async function work(topic: string, words: string[], options: WorkOptions): Promi
       `Waiting${limit} for ${countText(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
     )
   })
-  await runWorker(topic, { ...options, signal: stop.signal }, output, async (records, brokerUrl) => {
-    const results = inOrder(records, await command.run(records, brokerUrl))
-    for (const [record, result] of results) {
-      settle(record, result)
-      counts[result.outcome]++
-    }
-    const lines = results
-      .map(([record, result]) => resultLine(record, result, options.json === true))
-      .join('')
-    void (options.json === true ? output.out : output.err).write(lines)
-  })
+  const report: Report = (results) => {
+    const lines = results.map(([record, result]) => {
+      // The broker parks a record whose last attempt has failed.
+      const isLast = result.outcome === 'failed' && record.attempt >= (output.limits.attemptsMax ?? Infinity)
+      const outcome = isLast ? 'parked' : result.outcome
+      counts[outcome]++
+      return resultLine(record, { ...result, outcome }, options.json === true)
+    })
+    void (options.json === true ? output.out : output.err).write(lines.join(''))
+  }
+  await runWorker(topic, { ...options, signal: stop.signal }, output, (records, brokerUrl) =>
+    command.run(records, brokerUrl, report),
+  )
   const summary = Object.entries(counts)
     .filter(([outcome, number]) => number > 0 || outcome === 'done')
     .map(([outcome, number]) => `${number.toLocaleString('en')} ${outcome}`)

@@ -34,29 +34,36 @@ export function exitResult({ code, signal, stderr }: Ending, recordCount: number
   return { outcome: code === EXIT_BAD_RECORD && recordCount === 1 ? 'parked' : 'failed', reason }
 }
 
-/** The results in the lines that a command wrote to descriptor 3, by record. `rest` is for the records without a line. */
-export function parseAnswers(
-  text: string,
-  ids: readonly string[],
-): { named: Map<string, Result>; rest?: Result } {
-  const known = new Set(ids)
-  const answers: ReturnType<typeof parseAnswers> = { named: new Map() }
-  let invalid: string | undefined
-  for (const line of text.split('\n').map((each) => each.trim())) {
-    if (line === '') continue
-    const [, id, verb, detail] = ANSWER.exec(line) ?? []
-    const result = answerResult(verb, detail)
-    if (result === undefined || (id !== undefined && !known.has(id))) invalid ??= line
-    else if (id === undefined) answers.rest = result
-    else answers.named.set(id, result)
+/** The results in the lines that a command writes to descriptor 3. */
+export class Answers {
+  /** By record. Only its first line counts. */
+  readonly named = new Map<string, Result>()
+  readonly #ids: ReadonlySet<string>
+  #unnamed: Result | undefined
+  #invalid: string | undefined
+
+  constructor(ids: readonly string[]) {
+    this.#ids = new Set(ids)
   }
-  // The line may have been about any record, so exit code 0 must not acknowledge them.
-  if (invalid !== undefined)
-    answers.rest = {
-      outcome: 'failed',
-      reason: shortened(`invalid line on descriptor 3 (see synod work --help): ${invalid}`),
+
+  /** For the records without a line. */
+  get rest(): Result | undefined {
+    if (this.#invalid === undefined) return this.#unnamed
+    // The line may have been about any record, so exit code 0 must not acknowledge them.
+    const reason = shortened(`invalid line on descriptor 3 (see synod work --help): ${this.#invalid}`)
+    return { outcome: 'failed', reason }
+  }
+
+  add(lines: string): void {
+    for (const line of lines.split('\n').map((each) => each.trim())) {
+      if (line === '') continue
+      const [, id, verb, detail] = ANSWER.exec(line) ?? []
+      const result = answerResult(verb, detail)
+      if (result === undefined || (id !== undefined && !this.#ids.has(id))) this.#invalid ??= line
+      else if (id === undefined) this.#unnamed = result
+      else if (!this.named.has(id)) this.named.set(id, result)
     }
-  return answers
+  }
 }
 
 function answerResult(verb: string | undefined, detail: string | undefined): Result | undefined {

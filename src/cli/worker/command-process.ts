@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { closeSync } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
+import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises'
 import type { Guard, Watch } from './guard.ts'
 import type { CommandPipes } from './pipes.ts'
@@ -31,6 +32,8 @@ export interface Launch {
   readonly err: Outlet
   /** Whether standard output is a result, without which the work is not done. */
   readonly isOutputNeeded: boolean
+  /** Gets whole lines from descriptor 3, once the output that the command wrote before them is written. */
+  readonly onAnswers: (lines: string) => void
 }
 
 export interface Ending {
@@ -38,8 +41,6 @@ export interface Ending {
   readonly signal: NodeJS.Signals | null
   /** The end of standard error. */
   readonly stderr: string
-  /** What the command wrote to descriptor 3. */
-  readonly answers: string
   /** The worker ended the command, so its exit code means nothing. */
   readonly isCut: boolean
   readonly isOutputLost: boolean
@@ -82,7 +83,7 @@ export class CommandProcess {
   }
 
   async #run(launch: Launch, runId: string): Promise<Ending> {
-    const { pipes, out, err, isOutputNeeded } = launch
+    const { pipes, out, err, isOutputNeeded, onAnswers } = launch
     const child = await this.#spawn(launch, runId).catch((error: unknown) => {
       for (const socket of pipes?.ours ?? []) socket.destroy()
       throw error
@@ -94,21 +95,31 @@ export class CommandProcess {
     stdin.on('error', () => undefined).write(launch.input, () => stdin.destroy())
     let isOutputLost = false
     let tail = Buffer.alloc(0)
-    const answers: Buffer[] = []
+    const decoder = new StringDecoder()
+    let openLine = ''
     let answersBytes = 0
+    let answered = Promise.resolve()
+    const output = new Relay(stdout, async (data) => {
+      if ((await out?.write(data)) === true || !isOutputNeeded) return
+      isOutputLost = true
+      this.terminate()
+    })
     const relays = [
-      new Relay(stdout, async (data) => {
-        if ((await out?.write(data)) === true || !isOutputNeeded) return
-        isOutputLost = true
-        this.terminate()
-      }),
+      output,
       new Relay(stderr, (data) => {
         tail = Buffer.concat([tail, data]).subarray(-STDERR_TAIL_BYTES)
         return err.write(data)
       }),
       new Relay(fd3, (data) => {
         answersBytes += data.length
-        if (answersBytes <= ANSWERS_BYTES_MAX) answers.push(data)
+        if (answersBytes > ANSWERS_BYTES_MAX) return undefined
+        const text = decoder.write(data)
+        const end = text.lastIndexOf('\n') + 1
+        const lines = end === 0 ? '' : openLine + text.slice(0, end)
+        openLine = (end === 0 ? openLine : '') + text.slice(end)
+        return (answered = Promise.all([answered, isOutputNeeded && output.catchUp()]).then(() =>
+          isOutputLost ? undefined : onAnswers(lines),
+        ))
       }),
     ]
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
@@ -116,9 +127,10 @@ export class CommandProcess {
     stdin.destroy()
     await this.#termination
     await Promise.all(relays.map((relay) => relay.drain()))
-    if (answersBytes > ANSWERS_BYTES_MAX) answers.push(Buffer.from('\n(more than 4 MiB)'))
-    const texts = { stderr: tail.toString(), answers: Buffer.concat(answers).toString() }
-    return { code, signal, ...texts, isCut: this.isTerminating, isOutputLost }
+    if (answersBytes > ANSWERS_BYTES_MAX) onAnswers('(more than 4 MiB)')
+    // A signal can cut a line short.
+    else if (signal === null && !this.isTerminating) onAnswers(openLine)
+    return { code, signal, stderr: tail.toString(), isCut: this.isTerminating, isOutputLost }
   }
 
   async #spawn(
@@ -156,15 +168,29 @@ class Relay {
   readonly #source: Readable | null
   #lastWrite: unknown
   #unpacedBytes = 0
+  #readBytes = 0
 
   constructor(source: Readable | null, write: (data: Buffer) => unknown) {
     this.#source = source
     source?.on('error', () => undefined)
     source?.on('data', (data: Buffer) => {
+      this.#readBytes += data.length
       this.#unpacedBytes -= data.length
       if (this.#unpacedBytes < 0) source.pause()
       this.#lastWrite = Promise.resolve(write(data)).then(() => source.resume())
     })
+  }
+
+  /** Waits until all that the command has written so far is passed on, even if it keeps writing. */
+  async catchUp(): Promise<void> {
+    const enoughBytes = this.#readBytes + DRAIN_BYTES
+    for (let seenBytes = -1; seenBytes < this.#readBytes && seenBytes < enoughBytes;) {
+      seenBytes = this.#readBytes
+      await this.#lastWrite
+      // Between two turns, Node reads what is in the pipe.
+      await nextTurn()
+      await nextTurn()
+    }
   }
 
   /** After the command has exited, waits until all that it wrote is passed on. */

@@ -39,7 +39,6 @@ export class GroupNotes {
     await delay(FIRST_CHECK_MS, undefined, { ref: false })
     while (!signal.aborted) {
       const status = await this.#status()
-      if (status !== undefined) this.#output.timeoutMs = status.config.timeoutMs
       const text = status === undefined ? reported : idleText(status, member)
       if (text !== reported && !signal.aborted) this.#output.note(text ?? 'This worker is active now.')
       reported = text
@@ -49,7 +48,10 @@ export class GroupNotes {
 
   #status(): Promise<GroupStatusJson | undefined> {
     return this.#client.get(`/${groupPath(this.#group)}`, { timeoutMs: STATUS_TIMEOUT_MS }).then(
-      (status) => status as GroupStatusJson,
+      (status) => {
+        this.#output.limits = (status as GroupStatusJson).config
+        return status as GroupStatusJson
+      },
       () => undefined,
     )
   }

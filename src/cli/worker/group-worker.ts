@@ -70,7 +70,7 @@ export async function runWorker(
     // The library would keep trying a wrong URL.
     const { partitions } = await getTopic(url, topic, { signal })
     const [urls, found] = await Promise.all([brokerUrls(options), findGroup(topic, options)])
-    if (typeof found === 'object') output.timeoutMs = found.config.timeoutMs
+    if (typeof found === 'object') output.limits = found.config
     const client = createSynodClient(urls, {
       WebSocket,
       onWarning: output.note,

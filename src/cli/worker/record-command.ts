@@ -1,13 +1,14 @@
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
+import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
 import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
-import { exitResult, parseAnswers, type Result } from './command-outcome.ts'
+import { exitResult, type Result } from './command-outcome.ts'
 import { CommandProcess, type Ending } from './command-process.ts'
 import { Guard } from './guard.ts'
 import { Pipes } from './pipes.ts'
+import { BatchResults, givenBack, STOPPING, type Report } from './record-results.ts'
 import type { WorkerOutput } from './worker-output.ts'
 import type { WorkerStop } from './worker-stop.ts'
 
@@ -16,8 +17,6 @@ const STOP_WAIT_MS = { afterSignal: 1_000, afterOtherFailure: 20 }
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
 /** The variables of a record without a key and headers are smaller than this. */
 const PLAIN_VARIABLES_BYTES = 1_024
-
-const STOPPING = givenBack('the worker is stopping')
 
 export interface CommandOptions {
   readonly json?: boolean
@@ -65,39 +64,32 @@ export class RecordCommand {
     for (const run of this.#running.keys()) run.terminate(graceMs)
   }
 
-  /** Returns a result for each record. */
-  async run(records: GroupBatch, brokerUrl: string): Promise<Result[]> {
-    const forAll = (result: Result) => records.map((record) => abortResult(record) ?? result)
+  /** Reports a result for each record: at once for one that the command names, and for the others at its end. */
+  async run(records: GroupBatch, brokerUrl: string, report: Report): Promise<void> {
+    const batch = new BatchResults(records, this.#stop.signal, report)
     const { variables, input } =
       this.#options.batch === undefined ? recordInput(records[0] as GroupRecord) : batchInput(records)
     let ending: Ending
     try {
-      ending = await this.#execute(records, { ...this.#inherited, ...variables, SYNOD_URL: brokerUrl }, input)
+      ending = await this.#execute(batch, { ...this.#inherited, ...variables, SYNOD_URL: brokerUrl }, input)
     } catch (error) {
       if (codeOf(error) === 'E2BIG' && JSON.stringify(variables).length > PLAIN_VARIABLES_BYTES)
-        return forAll({
+        return batch.end({
           outcome: 'failed',
           reason: 'its key and headers do not fit into the environment (E2BIG)',
         })
       this.#stop.request(startProblem(this.#program, error))
-      return forAll(givenBack('the command could not start'))
+      return batch.end(givenBack('the command could not start'))
     }
-    if (ending.isOutputLost) return forAll(givenBack('its output could not be written'))
-    const { named, rest } = parseAnswers(ending.answers, records.map(idOf))
+    if (ending.isOutputLost) return batch.end(givenBack('its output could not be written'))
+    const { named, rest } = batch.answers
     const byExit = ending.isCut ? STOPPING : await this.#exitResult(ending, records.length - named.size)
-    const others = byExit === STOPPING ? byExit : (rest ?? byExit)
-    return records.map((record) => {
-      const result = named.get(idOf(record)) ?? others
-      const aborted = abortResult(record)
-      // Finished work is worth an ack even after its lease was lost.
-      return aborted === undefined || (aborted.outcome === 'lost' && result.outcome === 'done')
-        ? result
-        : aborted
-    })
+    batch.end(byExit === STOPPING ? byExit : (rest ?? byExit))
   }
 
-  async #execute(records: GroupBatch, env: NodeJS.ProcessEnv, input: Uint8Array | string): Promise<Ending> {
-    const { out, err } = this.#output
+  async #execute(batch: BatchResults, env: NodeJS.ProcessEnv, input: Uint8Array | string): Promise<Ending> {
+    const { records } = batch
+    const { out, err, limits } = this.#output
     const isJson = this.#options.json === true
     const pipes = await this.#pipes?.open()
     // A retry can arrive while the attempt that timed out is still in its grace period.
@@ -112,15 +104,31 @@ export class RecordCommand {
       out: isJson ? err : process.stdout.isTTY ? undefined : out,
       err,
       isOutputNeeded: !isJson,
+      onAnswers: (lines) => {
+        batch.answer(lines)
+        endIfUseless()
+      },
     })
+    let isOverdue = false
     // The loss of one record must not cost the others of its batch their work.
-    const onAbort = (): void => {
-      if (this.#isTerminating || records.every(({ signal }) => signal.aborted)) run.terminate()
+    const endIfUseless = (): void => {
+      const { open } = batch
+      const isUseless = open.length === 0 ? isOverdue : open.every(({ signal }) => signal.aborted)
+      if (this.#isTerminating || isUseless) run.terminate()
     }
-    for (const { signal } of records) signal.addEventListener('abort', onAbort)
-    onAbort()
+    // The library signals the time limit only through records that are still open.
+    const onLimit = (): void => {
+      isOverdue = true
+      endIfUseless()
+    }
+    const timer = limits.timeoutMs === null ? undefined : setTimeout(onLimit, limits.timeoutMs)
+    for (const { signal } of records) signal.addEventListener('abort', endIfUseless)
+    endIfUseless()
     this.#running.set(run, records)
-    return run.ended.finally(() => this.#running.delete(run))
+    return run.ended.finally(() => {
+      clearTimeout(timer)
+      this.#running.delete(run)
+    })
   }
 
   /** A failure counts only if the worker is in order. */
@@ -137,18 +145,6 @@ export class RecordCommand {
       await delay(STOP_WAIT_MS.afterOtherFailure)
     return this.#stop.signal.aborted ? STOPPING : result
   }
-}
-
-function givenBack(reason: string): Result {
-  return { outcome: 'released', reason, delayMs: 0 }
-}
-
-/** The library has already settled a record whose signal is aborted, and has warned about it. */
-function abortResult({ signal }: GroupRecord): Result | undefined {
-  if (!signal.aborted) return undefined
-  return (signal.reason as LeaseLost).kind === 'timeout'
-    ? { outcome: 'failed', reason: "stopped at the group's time limit" }
-    : { outcome: 'lost', reason: 'its lease has ended' }
 }
 
 /** In an ordered group, whose records have a fence, two commands must not even share a partition. */

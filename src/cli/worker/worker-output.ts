@@ -1,4 +1,5 @@
 import { fstatSync, writeFileSync } from 'node:fs'
+import type { GroupConfig } from '../../types/group-settings.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { durationText } from '../output.ts'
 import type { WorkerStop } from './worker-stop.ts'
@@ -17,8 +18,8 @@ const CAUSES: Readonly<Record<string, string>> = {
 export class WorkerOutput {
   readonly out: Outlet
   readonly err: Outlet
-  /** The group's time limit. It would fail one record after another while the worker waits for a reader. */
-  timeoutMs: number | null = null
+  /** The group's settings as last seen. Its time limit would fail one record after another while the worker waits for a reader. */
+  limits: Pick<GroupConfig, 'timeoutMs' | 'attemptsMax'> = { timeoutMs: null, attemptsMax: null }
 
   constructor(stop: WorkerStop) {
     const onBroken = (trouble: CommandError): void => stop.request(trouble)
@@ -26,7 +27,7 @@ export class WorkerOutput {
     this.err = new Outlet(process.stderr, 'standard error', onBroken)
     setInterval(() => {
       const patienceMs = Math.min(
-        (this.timeoutMs ?? Infinity) / 2,
+        (this.limits.timeoutMs ?? Infinity) / 2,
         stop.signal.aborted ? STOP_PATIENCE_MS : Infinity,
       )
       this.out.tick(patienceMs)

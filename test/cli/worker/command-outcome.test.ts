@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { exitResult, parseAnswers } from '../../../src/cli/worker/command-outcome.ts'
+import { Answers, exitResult } from '../../../src/cli/worker/command-outcome.ts'
 
-const ENDING = { code: 1, signal: null, stderr: '', answers: '', isCut: false, isOutputLost: false }
+const ENDING = { code: 1, signal: null, stderr: '', isCut: false, isOutputLost: false }
 
 test('the reason has the message of a crash, and not the lines that follow it', () => {
   const crashes = {
@@ -30,7 +30,9 @@ test('exit code 65 does not park a whole batch', () => {
 
 test('a line that cannot be understood fails the records that have no line of their own', () => {
   for (const line of ['0@2 failed', '0@9 done', 'release soon']) {
-    const { named, rest } = parseAnswers(`0@1 done\n${line}\ndone\n`, ['0@1', '0@2'])
+    const answers = new Answers(['0@1', '0@2'])
+    answers.add(`0@1 done\n${line}\n0@1 fail\ndone\n`)
+    const { named, rest } = answers
     assert.deepEqual([...named], [['0@1', { outcome: 'done' }]])
     assert.equal(rest?.outcome, 'failed')
     assert.ok(rest.reason?.endsWith(line))

@@ -131,7 +131,7 @@ const CASES: Cases = {
     await scene.create('queue', { attemptsMax: 1 })
     const worker = scene.synod('work inner --group mailer -- sh -c $(cat)&&./no-such-file')
     assert.equal(await worker.code, 64)
-    assert.match(worker.said.err, /0@0 failed: exit code 127[^]*'.\/no-such-file' was not found/)
+    assert.match(worker.said.err, /0@0 parked: exit code 127[^]*'.\/no-such-file' was not found/)
     await scene.assertUntouched(1)
   },
 
@@ -171,7 +171,7 @@ const CASES: Cases = {
 
   async 'a command that a signal kills uses an attempt if the worker is not stopping'(t, url) {
     const scene = await openQueue(t, url, 'signalled', 'kill $$', { attemptsMax: 1 })
-    await scene.work().prints(/0@0 failed: killed by SIGTERM/)
+    await scene.work().prints(/0@0 parked: killed by SIGTERM/)
     await within(PATIENCE_MS, async () => assert.equal((await scene.group()).body['parked'], 1))
   },
 
@@ -190,7 +190,7 @@ const CASES: Cases = {
     const scene = await openQueue(t, url, 'hung', script, { timeoutMs: 3_000, attemptsMax: 1 })
     const worker = scene.work()
     await areGone(await pidsOf(worker))
-    await worker.prints(/terminated[^]*0@0 failed: .*time limit/)
+    await worker.prints(/terminated[^]*0@0 parked: .*time limit/)
     await within(PATIENCE_MS, async () =>
       assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /timeoutMs/),
     )

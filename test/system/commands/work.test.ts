@@ -133,7 +133,7 @@ const CASES: Cases = {
     const script = `cat > input; echo '0@1 park no stock' >&3; echo '0@2 release 1h' >&3`
     const scene = await openScene(t, url, 'batch', [`{"value":${LONG_NUMBER}}`, '{}', '{}', '{}'], script)
     const worker = scene.work('--mode queue --batch 4 --batch-wait 1m')
-    await worker.prints(/0@0 done\n0@1 parked: no stock\n0@2 released.*\n0@3 done\n/)
+    await worker.prints(/0@1 parked: no stock\n0@2 released.*\n0@0 done\n0@3 done\n/)
     worker.ctrlC()
     assert.equal(await worker.code, 0)
     assert.match(
@@ -150,6 +150,44 @@ const CASES: Cases = {
     const worker = scene.work('--batch 10')
     await worker.prints(/0@0 done\n0@1 failed.*\n0@2 released.*\n0@1 done on attempt 2\n0@2 done\n/)
     assert.equal(scene.read('sizes'), '3\n1\n1\n')
+  },
+
+  async 'the time limit of a batch fails only the records without a line, and a last attempt is reported as parked'(
+    t,
+    url,
+  ) {
+    for (const mode of ['queue', 'ordered']) {
+      const script = `echo '0@0 done' >&3; echo '0@1 park no stock' >&3; printf '0@2 done' >&3; ${GATED}`
+      const scene = await openScene(t, url, `limit-${mode}`, ['{}', '{}', '{}'], script)
+      const config = { timeoutMs: 2_000, attemptsMax: 1 }
+      await call(url, `/v1/topics/limit-${mode}/groups/mailer`, json('PUT', { mode, config }))
+      const worker = scene.work('--batch 3 --batch-wait 500ms')
+      await worker.prints(/0@2 parked: stopped at the group's time limit/)
+      worker.ctrlC()
+      assert.equal(await worker.code, 0)
+      assert.match(worker.said.err, /^0@0 done$[^]*^0@1 parked: no stock$[^]*Stopped: 1 done, 2 parked/m)
+      const { body } = await scene.group('GET', '/parked')
+      assert.match(JSON.stringify(body), /"offset":1,.*"no stock".*"offset":2,.*time limit.*"total":2/)
+    }
+  },
+
+  async 'the time limit also ends a command that has answered all its records'(t, url) {
+    const script = `trap 'echo ended; exit' TERM; echo '0@0 done' >&3; ${GATED}`
+    const scene = await openScene(t, url, 'lingering', ['{}'], script)
+    await call(url, '/v1/topics/lingering/groups/mailer', json('PUT', { config: { timeoutMs: 1_000 } }))
+    await scene.work('--batch 1').prints(/^ended/m)
+    assert.equal((await scene.group()).body['lag'], 0)
+  },
+
+  async 'a line does not count if the output before it cannot be written'(t, url) {
+    const script = `${GATED}; echo result; echo '0@0 done' >&3; sleep 60`
+    const scene = await openScene(t, url, 'unwritten', ['{}'], script)
+    const worker = scene.work('--mode queue --batch 1')
+    await worker.prints(/began/)
+    await once(worker.child.stdout.destroy(), 'close')
+    scene.write('go', '')
+    assert.equal(await worker.code, 75)
+    assert.equal((await scene.group('POST', '/next')).headers.get('synod-attempt'), '1')
   },
 
   async 'work says that it created the group, is on standby, or is paused'(t, url) {
