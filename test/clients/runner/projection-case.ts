@@ -36,7 +36,7 @@ export async function projection({ program, urls, topic }: GroupScene): Promise<
     for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (data: Buffer) => (printed[name] += data.toString()))
     try {
       await within(2 * PATIENCE_MS, async () => {
-        if (lastLine === undefined) return assert.ok(child.exitCode !== null && /seek/.test(printed.stderr), JSON.stringify(printed))
+        if (lastLine === undefined) return assert.ok(child.exitCode !== null && /Keep .*seek forward to 0@7\./.test(printed.stderr), JSON.stringify(printed))
         assert.ok(printed.stdout.endsWith(`${lastLine}\n`), `The last line is not '${lastLine}': ${JSON.stringify(printed)}`)
         assert.equal((await api('GET', '/groups/totals'))['lag'], 0)
       })
@@ -59,6 +59,9 @@ export async function projection({ program, urls, topic }: GroupScene): Promise<
     await api('POST', '/groups/totals/seek', { to: '-2' })
     assert.equal(await run(), '')
     assert.equal((await api('GET', '/groups/totals'))['lag'], 2)
+    await api('POST', '/groups/totals/seek', { to: '0@7' })
+    await purchase('bob', 1)
+    assert.equal(await run('bob 80'), 'bob 80\n')
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
