@@ -1,4 +1,5 @@
 import { callJson, type CallOptions } from './http.ts'
+import { printable } from './output.ts'
 
 /** The fields of the API's topic that the commands use. */
 export interface TopicJson {
@@ -40,6 +41,21 @@ export function topicPath(name: string): string {
 
 export function getTopic(url: string, name: string, options: CallOptions = {}): Promise<TopicJson> {
   return callJson(url, topicPath(name), options)
+}
+
+/** Undefined if a partition does not respond. */
+export function recordCount({ partitions }: TopicJson): number | undefined {
+  const count = partitions.reduce(
+    (sum, each) => sum + (each.highWatermark ?? NaN) - (each.logStart ?? NaN),
+    0,
+  )
+  return Number.isNaN(count) ? undefined : count
+}
+
+/** Names the cluster in a question that must be answered even if the cluster does not. */
+export async function whichCluster(url: string): Promise<string> {
+  const cluster = await callJson<{ name?: string }>(url, 'v1/cluster').catch(() => undefined)
+  return `the cluster ${cluster?.name === undefined ? '' : `${printable(cluster.name)} `}at ${url}`
 }
 
 export async function listTopicNames(

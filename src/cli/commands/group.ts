@@ -11,11 +11,11 @@ import {
 } from '../group/group-api.ts'
 import { configText, listText, seekText, statusText } from '../group/group-text.ts'
 import { addRecordCommands } from '../group/record-commands.ts'
-import { redrive, REDRIVE_HELP } from '../group/redrive.ts'
+import { deadLetterText, redrive, REDRIVE_HELP } from '../group/redrive.ts'
 import { print, subcommands, title, type Run } from '../group/subcommands.ts'
 import { call, callJson } from '../http.ts'
 import type { Output } from '../output.ts'
-import { topicPath } from '../topic-api.ts'
+import { topicPath, whichCluster } from '../topic-api.ts'
 import { setting, wholeNumber, POSITIONS, withClientOptions, type ClientOptions } from './client-options.ts'
 
 export function addCommand(program: Command, output: Output): void {
@@ -96,7 +96,8 @@ async function list(
 
 async function show(run: Run): Promise<void> {
   const group = await callJson<GroupStatusJson>(run.url, groupPath(run))
-  print(run, group, statusText(group))
+  const from = run.json === true ? null : group.config.deadLetterTopic
+  print(run, group, statusText(group, from === null ? '' : await deadLetterText(run, from)))
 }
 
 async function create(run: Run<{ mode?: string; from?: string; config?: object }>): Promise<void> {
@@ -154,9 +155,13 @@ async function removeMember(run: Run, member: string): Promise<void> {
 
 async function remove(run: Run<{ yes?: boolean }>): Promise<void> {
   if (run.yes !== true)
-    throw new CommandError(EXIT.usage, `Deleting ${title(run)} permanently removes its positions.`, {
-      hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
-    })
+    throw new CommandError(
+      EXIT.usage,
+      `Deleting ${title(run)} from ${await whichCluster(run.url)} permanently removes its positions.`,
+      {
+        hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
+      },
+    )
   await call(run.url, groupPath(run), { method: 'DELETE' })
   print(run, { deleted: run.name }, `Deleted ${title(run)}.`)
 }

@@ -2,7 +2,14 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson } from '../http.ts'
 import { bytesText, countText, settingsText, table, type Output } from '../output.ts'
-import { listTopicNames, topicPath, type TopicJson } from '../topic-api.ts'
+import {
+  getTopic,
+  listTopicNames,
+  recordCount,
+  topicPath,
+  whichCluster,
+  type TopicJson,
+} from '../topic-api.ts'
 import { setting, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
 import { addExport } from './topic-export.ts'
 import { addImport } from './topic-import.ts'
@@ -133,7 +140,10 @@ async function remove(
   output: Output,
 ): Promise<void> {
   if (options.yes !== true) {
-    throw new CommandError(EXIT.usage, `Deleting ${name} permanently removes all its records.`, {
+    const count = recordCount(await getTopic(options.url, name))
+    const records = count === undefined ? 'records, which cannot be counted now' : countText(count, 'record')
+    const where = await whichCluster(options.url)
+    throw new CommandError(EXIT.usage, `Deleting ${name} from ${where} permanently removes its ${records}.`, {
       hint: `To confirm, run: synod topic delete ${name} --yes`,
     })
   }

@@ -43,7 +43,7 @@ export function stateText({ verdict: { state } }: Pick<GroupSummaryJson, 'verdic
   return GROUP_STATES[state]?.title ?? state
 }
 
-export function statusText(group: GroupStatusJson): string {
+export function statusText(group: GroupStatusJson, deadLetters = ''): string {
   const members = group.members.map(({ member, partitions, leased, heardMs }) => [
     member,
     partitions.length === 0 ? 'none (standby)' : partitions.join(','),
@@ -53,6 +53,7 @@ export function statusText(group: GroupStatusJson): string {
   const sections = [
     `${outColors.bold(group.name)}  topic ${group.topic}  ${group.mode}  ${lagText(group)}\n${configText(group)}`,
     [...stateLines(group)].join('\n'),
+    deadLetters,
     partitionTable(group),
     members.length === 0 ? '' : table(['member', 'partitions', 'leased', 'last heard'], members),
   ]

@@ -1,11 +1,11 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
-import { createHash } from 'node:crypto'
+import { progressName, redriveCommand, unredrivenText } from '../../types/dead-letters.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { call, callJson, NoResponseError } from '../http.ts'
+import { call, callJson, NoResponseError, ProblemError } from '../http.ts'
 import { itemSources, memberSources } from '../json-members.ts'
 import { countText } from '../output.ts'
 import { retryFor } from '../retry.ts'
-import { getTopic } from '../topic-api.ts'
+import { getTopic, recordCount } from '../topic-api.ts'
 import { recordOfLine } from '../transfer/record-line.ts'
 import { sendRecords } from '../transfer/send-chunk.ts'
 import { groupPath, type GroupName, type GroupStatusJson } from './group-api.ts'
@@ -15,7 +15,6 @@ import { print, title, type Run } from './subcommands.ts'
 const LEASE_MS = 10_000
 const FETCH_QUERY = 'limit=50&wait=1s&mode=ordered'
 const RETRY_SECONDS = 30
-const NAME_CHARS_MAX = 249
 const CONTENT_FIELDS = [
   'key',
   'keyBase64',
@@ -46,13 +45,26 @@ interface Letter {
 }
 
 export async function redrive(run: Run<{ from?: string }>): Promise<void> {
-  const { url, topic, name, output } = run
+  const { url, topic, name } = run
   const from = run.from ?? (await callJson<GroupStatusJson>(url, groupPath(run))).config.deadLetterTopic
   if (from === null)
     throw new CommandError(EXIT.refused, `The ${title(run)} has no deadLetterTopic.`, {
       hint: `If it had one before, name that with --from. For parked records, run: synod group replay ${topic} ${name} --all`,
     })
   const progress = { topic: from, name: progressName(run) }
+  await copyAll(run, progress).catch((error: unknown) => {
+    if (!(error instanceof ProblemError) || error.problem.code !== 'forbidden') throw error
+    // The broker names only what one request lacks.
+    const grants = `produce:${topic}, read:${from} and join:${progress.name}`
+    throw new CommandError(EXIT.refused, error.message, {
+      hint: `A redrive needs ${grants}. ${error.hint ?? ''}`.trim(),
+    })
+  })
+}
+
+async function copyAll(run: Run, progress: GroupName): Promise<void> {
+  const { url, topic, output } = run
+  const from = progress.topic
   const retrying = <Result>(attempt: () => Promise<Result>) => retryFor(RETRY_SECONDS, output, attempt)
   const status = () => retrying(() => callJson<GroupStatusJson>(url, groupPath(progress)))
   const partitionCount = (await getTopic(url, topic)).partitions.length
@@ -85,15 +97,21 @@ export async function redrive(run: Run<{ from?: string }>): Promise<void> {
       hasWaited = true
       continue
     }
-    const due = letters.filter(isDue)
-    // One at a time, because the topic recognizes a repetition by its rising offset.
-    for (const letter of due) redriven += await retrying(() => copyBack(run, letter, partitionCount))
-    const json = {
-      delivery,
-      done: due.map(({ partition, offset }) => `${partition}@${offset}`),
-      rest: 'released',
+    const done: string[] = []
+    const json = { delivery, done, rest: 'released', delayMs: 0 }
+    const settle = () => callJson(url, groupPath(progress, 'settle'), { method: 'POST', json })
+    try {
+      // One at a time, because the topic recognizes a repetition by its rising offset.
+      for (const letter of letters.filter(isDue)) {
+        redriven += await retrying(() => copyBack(run, letter, partitionCount))
+        done.push(`${letter.partition}@${letter.offset}`)
+      }
+    } catch (error) {
+      // The next run would otherwise wait for this lease.
+      await settle().catch(() => undefined)
+      throw error
     }
-    await retrying(() => callJson(url, groupPath(progress, 'settle'), { method: 'POST', json }))
+    await retrying(settle)
   }
   print(
     run,
@@ -104,11 +122,19 @@ export async function redrive(run: Run<{ from?: string }>): Promise<void> {
   )
 }
 
-function progressName({ topic, name }: GroupName): string {
-  const plain = `redrive.${topic}.${name}`
-  // With a dot in its name, two different groups could otherwise share one.
-  if (plain.length <= NAME_CHARS_MAX && !name.includes('.')) return plain
-  return `${plain.slice(0, NAME_CHARS_MAX - 9)}-${createHash('sha256').update(`${topic}/${name}`).digest('hex').slice(0, 8)}`
+/** Where the failed records of a group go, and how many await a redrive, if the caller may know that. */
+export async function deadLetterText(run: Run, from: string): Promise<string> {
+  const count = await callJson<GroupStatusJson>(run.url, groupPath({ topic: from, name: progressName(run) }))
+    .then(({ lag, unknownPartitions }) => (unknownPartitions === 0 ? lag : undefined))
+    .catch(async (error: unknown) => {
+      if (!(error instanceof ProblemError) || error.problem.code !== 'group-not-found') return undefined
+      return getTopic(run.url, from).then(recordCount, () => undefined)
+    })
+  return [
+    `Dead letters go to ${from}.${count === undefined ? '' : ` ${unredrivenText(count)}`}`,
+    `  To read them: synod tail ${from} --from earliest`,
+    `  To copy them back: ${redriveCommand(run)}`,
+  ].join('\n')
 }
 
 async function fetchLetters(url: string, progress: GroupName) {

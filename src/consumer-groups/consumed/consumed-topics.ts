@@ -44,6 +44,11 @@ export class ConsumedTopics {
     return this.#metadata.topic(name)
   }
 
+  /** As far as this broker knows. */
+  has(name: string): boolean {
+    return this.#metadata.topic(name) !== undefined
+  }
+
   /** The topic with at least the partitions of `key`. Error: 'topic-deleted'. */
   async current(key: TopicKey): Promise<Topic> {
     const known = this.#metadata.topic(key.topic)

@@ -102,11 +102,13 @@ export async function measure({ leadership, fetches, lagSamples }: Coordinator, 
     rates: lagSamples.rates(group),
     usedAtMs,
   }
+  const { deadLetterTopic } = group.config
   const verdict = verdictOf({
     ...measured,
     ...work,
     config: group.config,
     lost: group.lost,
+    isDeadLetterTopicGone: deadLetterTopic !== null && !leadership.host.topics.has(deadLetterTopic),
     partitionCount: views.length,
     backlogMs: (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, unreadMs ?? 0),
     idleFetches,

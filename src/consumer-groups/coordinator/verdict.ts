@@ -1,4 +1,5 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
+import { progressCommand } from '../../types/dead-letters.ts'
 import type { GroupConfig } from '../../types/group-settings.ts'
 import {
   GROUP_STATES,
@@ -22,6 +23,7 @@ export interface Facts extends Omit<GroupSummary, 'verdict'> {
   readonly config: GroupConfig
   readonly partitionCount: number
   readonly lost: number
+  readonly isDeadLetterTopicGone: boolean
   /** Waiting records that have failed. The others were postponed, or wait for their key. */
   readonly retrying: number
   /** Waiting records that are not due yet. */
@@ -73,9 +75,18 @@ const RULES: readonly Rule[] = [
     ({ lately, retrying }) => retrying > 0 && lately.done === 0 && lately.failed >= FAILURES_MIN,
     ({ lately }) => `The last ${count(lately.failed, 'attempt')} have all failed.`,
   ],
+  // A worker in the progress group of a redrive would make it skip dead letters.
+  [
+    'parked',
+    (facts) => facts.lag > 0 && progressCommand(facts) !== undefined,
+    (facts) =>
+      `${count(facts.lag, 'dead letter awaits', 'dead letters await')} a look in ${facts.topic}, from any group that shares that topic. ` +
+      `This group only remembers the progress of: ${progressCommand(facts)}`,
+  ],
   [
     'no-workers',
-    (facts) => facts.lag > 0 && !hasWorkers(facts) && facts.backlogMs !== undefined,
+    // Recent attempts excuse an absence only while records are fresh, or while the pace of a backlog says more.
+    (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
     (facts) => `${behind(facts)} No worker is asking for records.`,
   ],
   [
@@ -125,14 +136,7 @@ const RULES: readonly Rule[] = [
       `${behind(facts)} ${facts.rates?.done ? 'It finishes records as fast as they arrive, so the lag stays the same.' : 'Its pace is not known yet.'}`,
   ],
   ['working', ({ lag, lagMs, delayed }) => lag > 0 && (lagMs >= FRESH_MS || delayed > 0), workText],
-  [
-    'up-to-date',
-    () => true,
-    (facts) =>
-      facts.rates?.done
-        ? `It finishes ${rate(facts.rates.done)} records per second, within seconds of their arrival.`
-        : `${behind(facts)}${hasWorkers(facts) ? '' : ' No worker is asking for records.'}`,
-  ],
+  ['up-to-date', () => true, upToDateText],
 ]
 
 export function verdictOf(facts: Facts): GroupVerdict {
@@ -143,7 +147,7 @@ export function verdictOf(facts: Facts): GroupVerdict {
 
 /** What is worth knowing in every state. */
 function* notes(facts: Facts, state: GroupState): Generator<string> {
-  const { parked, retrying, stuck, nextDueInMs, lost, paused } = facts
+  const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
   if (parked > 0 && state !== 'parked') yield `${count(parked, 'record is', 'records are')} parked.`
   if (retrying > stuck.length) {
     const next =
@@ -152,12 +156,23 @@ function* notes(facts: Facts, state: GroupState): Generator<string> {
         : `; the next is due ${nextDueInMs > 0 ? `in ${duration(nextDueInMs)}` : 'now'}`
     yield `${count(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
   }
+  if (facts.isDeadLetterTopicGone)
+    yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
+  else if (config.deadLetterTopic !== null && state === 'up-to-date')
+    yield `Records that it gives up on go to ${config.deadLetterTopic}.`
+  if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
+    yield 'No worker is asking for records at the moment.'
   if (lost > 0) yield `Retention deleted ${count(lost, 'record')} before the group got to them.`
 }
 
 /** An HTTP worker is invisible between two requests, so recent attempts also count. */
 function hasWorkers({ members, fetches, lately }: Facts): boolean {
   return members + fetches + lately.done + lately.failed > 0
+}
+
+/** Records are ready, and no worker is in sight. */
+function isUnattended({ lag, backlogMs, members, fetches }: Facts): boolean {
+  return lag > 0 && backlogMs !== undefined && members + fetches === 0
 }
 
 /** Records that run, or whose retry is not due, are lag too. But more workers would not shorten it. */
@@ -218,7 +233,7 @@ function stuckText({ stuck }: Facts): string {
 function parkedText(facts: Facts): string {
   const { parked, mode, config } = facts
   const fate =
-    config.deadLetterTopic === null
+    config.deadLetterTopic === null || facts.isDeadLetterTopicGone
       ? `for an operator to ${mode === 'queue' ? 'replay or ' : ''}dismiss ${parked === 1 ? 'it' : 'them'}`
       : `to be copied to ${config.deadLetterTopic}`
   return `${count(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`
@@ -232,6 +247,16 @@ function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): st
     ...(delayed > retrying ? [`${count(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
   ]
   return sentences.join(' ') || (retrying > 0 ? '' : `${count(lag, 'record is', 'records are')} unfinished.`)
+}
+
+function upToDateText(facts: Facts): string {
+  const { lag, rates, topic } = facts
+  if (progressCommand(facts) !== undefined)
+    return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
+  if (rates?.done)
+    return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
+  const text = lag === 0 ? behind(facts) : `${count(lag, 'record has', 'records have')} only just arrived.`
+  return `${text}${hasWorkers(facts) ? '' : ' No worker is asking for records.'}`
 }
 
 function behind({ lag, topic }: Facts): string {

@@ -72,8 +72,21 @@ test('synod group, on single records', async (t) => {
     }
     await failAll()
 
-    // An earlier run has stored the records, and was killed before it could say so.
+    assert.match(await run(`show ${name} g`), /5 records there have not been redriven.*group redrive/s)
+
     const { fetch: realFetch } = globalThis
+    const refusing = t.mock.method(globalThis, 'fetch', async (address: URL, init: RequestInit) =>
+      address.pathname.startsWith(`${topic}/batches`)
+        ? Response.json({ code: 'forbidden' }, { status: 403 })
+        : realFetch(address, init),
+    )
+    await assert.rejects(run(`redrive ${name} g`), { hint: /needs produce:\S+, read:\S+ and join:redrive\./ })
+    refusing.mock.restore()
+    const { body: progress } = await api.get(`${dead.topic}/groups/redrive.${name}.g`).expect(200)
+    assert.equal(progress.leased, 0)
+    assert.match(progress.verdict.message, /dead letters await a look/)
+
+    // An earlier run has stored the records, and was killed before it could say so.
     const dying = t.mock.method(globalThis, 'fetch', async (address: URL, init: RequestInit) => {
       if (!address.pathname.endsWith('/settle')) return realFetch(address, init)
       const { delivery } = JSON.parse(init.body as string)
@@ -86,6 +99,7 @@ test('synod group, on single records', async (t) => {
     dying.mock.restore()
     await run(`redrive ${name} g`)
     assert.match(await run(`redrive ${name} g`), /no new dead letters/)
+    assert.match(await run(`show ${name} g`), /No dead letter awaits a redrive/)
 
     const { text, body } = await api.get(`${topic}/records?from=earliest`).expect(200)
     const contents = body.records.map((record: { headers?: object }) =>
@@ -99,6 +113,8 @@ test('synod group, on single records', async (t) => {
     assert.match(body.records[3].headers['synod-from'], new RegExp(`^${name}/g/1@[012]$`))
     await failAll()
     assert.match(await run(`redrive ${name} g`), /^Copied 3 dead letters .* Every group of/)
+    await api.delete(dead.topic)
+    assert.match(await run(`show ${name} g`), /dead-letter topic \S+ does not exist/)
   })
 })
 

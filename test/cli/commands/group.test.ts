@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import * as command from '../../../src/cli/commands/group.ts'
+import * as topicCommand from '../../../src/cli/commands/topic.ts'
 import { PARKING_QUEUE, startGroupBroker } from '../../gateway/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { runCommand } from '../run-command.ts'
@@ -31,7 +32,15 @@ test('synod group', async (t) => {
     assert.match(await run(`show ${name} g`), /2 records and .* behind.*synod group resume/s)
     await run(`resume ${name} g`)
     assert.equal(JSON.parse(await run('list --json')).groups[0].paused, false)
-    await assert.rejects(run(`delete ${name} g`), { exitCode: 64, hint: /--yes/ })
+    await assert.rejects(run(`delete ${name} g`), {
+      exitCode: 64,
+      message: /the cluster \S+ at http/,
+      hint: /--yes/,
+    })
+    await assert.rejects(runCommand(topicCommand, 'topic', 'delete', name, '--url', url), {
+      exitCode: 64,
+      message: /from the cluster \S+ at http.* its 3 records\.$/,
+    })
     await assert.rejects(run(`delete ${name} .. --yes`), { exitCode: 64 })
     await run(`delete ${name} g --yes`)
     await assert.rejects(run(`show ${name} g`), { exitCode: 1, hint: /synod group list/ })

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 
 import { errorPattern } from '../../../src/consumer-groups/coordinator/record-list.ts'
 import { verdictOf, type Facts } from '../../../src/consumer-groups/coordinator/verdict.ts'
+import { progressName } from '../../../src/types/dead-letters.ts'
 import { defaultGroupConfig, type GroupConfig } from '../../../src/types/group-settings.ts'
 import { GROUP_STATE_NAMES, type GroupState } from '../../../src/types/group-status.ts'
 
@@ -26,6 +27,7 @@ const BEHIND: Facts = {
   delayed: 0,
   heldByKey: 0,
   lost: 0,
+  isDeadLetterTopicGone: false,
   nextDueInMs: undefined,
   longestRunning: undefined,
   unknownPartitions: 0,
@@ -48,6 +50,13 @@ const running = (runningMs: number) => ({
 })
 const retries = (count: number) => ({ lag: count, retrying: count, delayed: count, nextDueInMs: 3_000_000 })
 const failing = { partition: 2, offset: 4_336, state: 'waiting', attempts: 7, reason: 'no' } as const
+const DEAD = config({ deadLetterTopic: 'dead' })
+const PROGRESS = {
+  name: progressName({ topic: 'eu.orders', name: 'g' }),
+  topic: 'dead',
+  mode: 'ordered',
+  fetches: 0,
+} as const
 
 const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ ...IDLE, unknownPartitions: 1 }, 'unknown', /1 partition of orders/],
@@ -64,6 +73,25 @@ const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
   [{ stuck: [failing], ...rates(1, 50) }, 'stuck', /record 2@4336, which has failed 7 times\.$/],
   [{ stuck: [{ ...failing, state: 'leased' }, failing] }, 'stuck', /6 times.*1 other partition/],
   [{ ...retries(40), ...rates(1, 0, 2) }, 'failing', /last 60 attempts have all failed/],
+  [{ lag: 8, lagMs: 300, backlogMs: 300 }, 'up-to-date', /^8 records have only just arrived\.$/],
+  // The only worker has just left, and has given its records back.
+  [{ fetches: 0, lag: 2, backlogMs: 20, ...rates(0, 1) }, 'no-workers', /No worker is asking/],
+  [{ fetches: 0, ...rates(20, 30) }, 'catching-up', /No worker is asking for records at the moment\.$/],
+  [{ ...IDLE, ...DEAD }, 'up-to-date', /go to dead\.$/],
+  [{ ...IDLE, ...DEAD, parked: 1 }, 'parked', /^1 record waits to be copied to dead\.$/],
+  [
+    { ...IDLE, ...DEAD, parked: 1, isDeadLetterTopicGone: true },
+    'parked',
+    /an operator.*dead does not exist.*Create/,
+  ],
+  [
+    PROGRESS,
+    'parked',
+    /^1,800 dead letters await.*any group.*: synod group redrive eu.orders g --from dead$/,
+  ],
+  [{ ...PROGRESS, name: progressName({ topic: 'a', name: 'b.c' }) }, 'parked', /redrive TOPIC GROUP --from/],
+  [{ ...PROGRESS, ...IDLE }, 'up-to-date', /^No new dead letter is in dead\. [^.]*redrive\.$/],
+  [{ ...PROGRESS, mode: 'queue' }, 'no-workers', /No worker/],
   [rates(0, 0), 'stalled', /not finished a record/],
   // A worker has just begun, and the rates do not show it yet.
   [{ ...rates(0, 0), ...running(1_000) }, 'behind', /not known yet/],

@@ -58,7 +58,7 @@ export interface Acked {
 
 /**
  * What happens to unacknowledged work when a subscription ends. `detach`: the client may still be working, so its
- * leases run on. `leave`: it has stopped. `release`: it has stopped, and never began that work.
+ * leases run on. `leave`: it has stopped. `release`: it has stopped, and that work counts no attempt.
  */
 export type Ending = 'detach' | 'leave' | 'release'
 
