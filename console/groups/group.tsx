@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { progressCommand } from '../../src/types/dead-letters.ts'
 import { LAG_HISTORY } from '../../src/types/group-status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
@@ -64,7 +65,10 @@ export function Group({ params: [topic = '', name = ''] }: ScreenProps) {
         {(loaded) => (
           <>
             <LagChart group={loaded} />
-            <Jobs group={loaded} onChanged={() => query.reload()} />
+            {(progressCommand(loaded) === undefined ||
+              loaded.leased + loaded.waiting + loaded.parked > 0) && (
+              <Jobs group={loaded} onChanged={() => query.reload()} />
+            )}
             <div class="columns">
               <Partitions group={loaded} onChange={onChange} />
               <Section title={loaded.members.length > 0 ? 'Members' : 'Workers'}>
@@ -144,6 +148,17 @@ function LagChart({ group }: { group: LoadedGroup }) {
 /** Without members, the coordinator knows only the requests of the workers. */
 function Workers({ group }: { group: LoadedGroup }) {
   const { topic, name, mode, fetches, leased } = group
+  const redrive = progressCommand(group)
+  if (redrive !== undefined)
+    return (
+      <div class="stack muted">
+        <p>
+          Start no worker here, or the redrive skips what that worker takes. Look at the dead letters in{' '}
+          <a href={topicLink(topic)}>{topic}</a>, and copy them back with this command:
+        </p>
+        <CodeLine code={`${redrive} --url ${currentBroker.value.url}`} />
+      </div>
+    )
   return (
     <div class="stack muted">
       <p>

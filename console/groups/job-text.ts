@@ -1,5 +1,5 @@
 import { itemSources, memberSources } from '../../src/cli/json-members.ts'
-import type { RecordState } from '../../src/types/group-status.ts'
+import type { GroupState, RecordState } from '../../src/types/group-status.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
 
@@ -12,6 +12,15 @@ export const TABS = {
   waiting: { id: 'waiting', title: 'Waiting', time: 'Next attempt', empty: 'No record waits for a retry.' },
   parked: { id: 'parked', title: 'Parked', time: 'Parked', empty: 'No record is parked.' },
 } as const
+
+const EXPLAINING_TABS: Readonly<Partial<Record<GroupState, readonly RecordState[]>>> = {
+  stalled: ['leased'],
+  'long-running': ['leased'],
+  stuck: ['waiting', 'leased'],
+  failing: ['waiting'],
+  retrying: ['waiting'],
+  parked: ['parked'],
+}
 
 export type Job = Schemas['UnfinishedRecord'] & {
   /** Such as 0@17. */
@@ -28,12 +37,7 @@ export function firstTab(
 ): RecordState {
   const { state, level } = group.verdict
   if (shown !== undefined && group[shown] > 0 && (shown !== 'leased' || level === 'ok')) return shown
-  const order: readonly RecordState[] =
-    state === 'stalled' || state === 'long-running'
-      ? ['leased']
-      : state === 'stuck'
-        ? ['waiting', 'leased']
-        : [group.parked >= group.waiting ? 'parked' : 'waiting']
+  const order = EXPLAINING_TABS[state] ?? [group.parked >= group.waiting ? 'parked' : 'waiting']
   return order.find((each) => group[each] > 0) ?? shown ?? 'leased'
 }
 

@@ -10,6 +10,7 @@ import { ExactText } from '../ui/exact/exact-text.tsx'
 import { countText, plural } from '../ui/format.ts'
 import { groupLink } from '../ui/links.ts'
 import { setView, view } from '../ui/router.ts'
+import { DeadLetters } from './dead-letters.tsx'
 import { ActionButtons, ActionDialog, type Choice } from './job-actions.tsx'
 import { JobTable } from './job-table.tsx'
 import { firstTab, TABS } from './job-text.ts'
@@ -22,6 +23,7 @@ type Errors = Schemas['GroupErrorList']
 
 export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () => void }) {
   const { topic, name } = group
+  const { deadLetterTopic } = group.config
   const shown = useRef<RecordState | undefined>(undefined)
   const named = RECORD_STATES.find((each) => TABS[each].id === view.value.get('tab'))
   const state = (shown.current = named ?? firstTab(group, shown.current))
@@ -62,6 +64,9 @@ export function Jobs({ group, onChanged }: { group: LoadedGroup; onChanged: () =
           {state !== 'leased' && <ErrorTable {...shared} />}
           <JobTable {...shared} />
         </div>
+      )}
+      {state === 'parked' && deadLetterTopic !== null && (
+        <DeadLetters group={group} topic={deadLetterTopic} />
       )}
       {choice && (
         <ActionDialog {...choice} group={group} onDone={onDone} onClose={() => setChoice(undefined)} />

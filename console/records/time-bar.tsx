@@ -4,7 +4,7 @@ import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'
 import { plural } from '../ui/format.ts'
 import { setView } from '../ui/router.ts'
-import { shortTimeText } from '../ui/time.ts'
+import { spanTexts } from '../ui/time.ts'
 import { timeIn, timePosition } from './address.ts'
 import type { TailControl } from './use-tail.ts'
 
@@ -65,6 +65,7 @@ function Bars({
       setView({ from: timePosition(range[0]), to: timePosition(range[1]), clock: undefined })
     setPointed(undefined)
   }
+  const [startText, endText] = spanTexts(startMs, startMs + slots * bucketMs)
   const hint =
     missingPartitions.length > 0
       ? `${plural(missingPartitions.length, 'partition')} could not be counted`
@@ -75,7 +76,7 @@ function Bars({
         viewBox={`0 0 ${slots} ${HEIGHT}`}
         preserveAspectRatio="none"
         role="img"
-        aria-label={`${sumText(counts)} from ${shortTimeText(startMs)} to ${shortTimeText(endMs)}. Use From to read a time range.`}
+        aria-label={`${sumText(counts)} from ${spanTexts(startMs, endMs).join(' to ')}. Use From to read a time range.`}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId)
           setPointed({ atMs: timeAt(event), pressedMs: timeAt(event) })
@@ -88,13 +89,11 @@ function Bars({
         <path d={pathOf(counts)} />
         <path class="dark" d={pathOf(counts, first, end)} />
       </svg>
-      <span>{shortTimeText(startMs)}</span>
+      <span>{startText}</span>
       <span>
-        {pointed
-          ? `${sumText(counts.slice(first, end))} from ${range.map(shortTimeText).join(' to ')}`
-          : hint}
+        {pointed ? `${sumText(counts.slice(first, end))} from ${spanTexts(...range).join(' to ')}` : hint}
       </span>
-      <span>{slots * bucketMs >= 1_000 && shortTimeText(startMs + slots * bucketMs)}</span>
+      <span>{slots * bucketMs >= 1_000 && endText}</span>
     </div>
   )
 }

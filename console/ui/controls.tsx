@@ -157,12 +157,15 @@ export function TextField({ label, hint = '', mistake, onChange, ...rest }: Text
   )
 }
 
+/** A line wraps neither at the hyphens of a word, nor before the backslash that continues it. */
+const WORD = /(\S+(?: \\$)?)/m
+
 /** A command to copy. With one text per language, the user's choice applies everywhere. */
 export function CodeLine({ code }: { code: string | Readonly<Record<string, string>> }) {
   if (typeof code === 'string')
     return (
       <div class="code-line">
-        <pre>{code}</pre>
+        <pre>{code.split(WORD).map((part, index) => (index % 2 === 0 ? part : <span>{part}</span>))}</pre>
         <CopyButton text={code} />
       </div>
     )

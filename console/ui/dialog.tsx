@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { clusterName } from '../api/cluster-name.ts'
+import { clusterName, useNameUpdates } from '../api/cluster-name.ts'
 import { useAction } from '../api/hooks.ts'
 import { Button, CodeLine, Field } from './controls.tsx'
 import { Icon } from './icon.tsx'
@@ -72,6 +72,8 @@ interface ConfirmProps {
 
 /** Names the cluster, because the dialog covers the header, and the user may have several clusters open. */
 export function DialogHead({ title }: { title: string }) {
+  // The header's name can be half a minute old.
+  useNameUpdates()
   return (
     <div class="dialog-head">
       <h2>{title}</h2>

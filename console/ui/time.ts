@@ -35,6 +35,13 @@ export function shortTimeText(time: string | number): string {
   return inputTime(Date.now()).startsWith(`${date}T`) ? `${clock}` : `${date} ${clock}`
 }
 
+/** The two ends of a span. If one needs its date, both have it. */
+export function spanTexts(...ends: readonly [number, number]): string[] {
+  const texts = ends.map(shortTimeText)
+  if (texts[0]!.length === texts[1]!.length) return texts
+  return ends.map((time) => inputTime(time).slice(0, -4).replace('T', ' '))
+}
+
 /** 2026-12-22 01:12:01.101 CET */
 export function dateTimeText(time: string | number): string {
   return `${inputTime(time).replace('T', ' ')} ${zoneName(time)}`

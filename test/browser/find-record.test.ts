@@ -200,4 +200,17 @@ test('finding a record', WITH_BROWSER, async (t) => {
     await page.getByText('No records left').waitFor()
     await panel.getByRole('alert').waitFor()
   })
+
+  await t.test('both ends of a time bar of several days have a date', async () => {
+    const from = new Date(Date.now() - 72 * 3_600_000).toISOString()
+    const json = { from, bucketMs: 3_600_000, counts: Array(72).fill(1), missingPartitions: [] }
+    await page.route('**/histogram*', (route) => route.fulfill({ json }))
+    await page.setViewportSize({ width: 1_440, height: 900 })
+    await page.goto(`${url}/console/topics/orders`)
+    await page
+      .locator('.time-bar')
+      .getByText(/^\d{4}-\d\d-\d\d /)
+      .nth(1)
+      .waitFor()
+  })
 })

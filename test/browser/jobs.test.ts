@@ -108,4 +108,33 @@ test('why is this job stuck?', WITH_BROWSER, async (t) => {
     await follow('Overview')
     await see('The broker is up, but the state of some consumer groups is unknown.')
   })
+
+  await t.test(
+    'a group leads to its dead letters, and the progress of a redrive asks for no worker',
+    async () => {
+      const group = '/v1/topics/emails/groups/sender'
+      await ask(url, 'PUT /v1/topics/dead', {})
+      await ask(url, `PUT ${group}`, { mode: 'queue', config: { attemptsMax: 1, deadLetterTopic: 'dead' } })
+      const leased = (await ask(url, `POST ${group}/fetch?limit=2`)) as { delivery: string }
+      await ask(url, `POST ${group}/settle`, { delivery: leased.delivery, rest: 'failed' })
+      await page.goto(`${url}/console/groups/emails/sender#tab=parked`)
+      await see('2 records there have not been redriven')
+      await see('synod group redrive emails sender')
+      await page.getByRole('link', { name: 'dead', exact: true }).waitFor()
+      assert.deepEqual(await accessibilityFindings(page), [])
+
+      await ask(url, 'PUT /v1/topics/dead/groups/redrive.emails.sender', { from: '-1' })
+      await see('1 record there has not been redriven')
+      await page.goto(`${url}/console/groups/dead/redrive.emails.sender`)
+      await see('1 dead letter awaits a look')
+      await see('Start no worker here')
+      assert.equal(await page.getByText('synod work').count(), 0)
+      for (const width of [320, 360, 400, 440]) {
+        await page.setViewportSize({ width, height: 900 })
+        const words = await page.locator('.code-line span', { hasText: /^--/ }).all()
+        const lineCounts = words.map((word) => word.evaluate((span) => span.getClientRects().length))
+        assert.deepEqual(await Promise.all(lineCounts), [1, 1])
+      }
+    },
+  )
 })

@@ -41,6 +41,14 @@ test('knowing where you are, and what a change deletes', WITH_BROWSER, async (t)
     await press('Cancel')
   })
 
+  await t.test('a dialog has the new name at once, if someone else has renamed the cluster', async () => {
+    await ask(url, 'PATCH /v1/cluster', { name: 'renamed' })
+    await press('Delete topic')
+    await dialog.getByText('Cluster renamed').waitFor({ timeout: 15_000 })
+    await press('Cancel')
+    await ask(url, 'PATCH /v1/cluster', { name })
+  })
+
   await t.test('a lower retention asks for the name only if it deletes records', async () => {
     await page.getByRole('button', { name: 'Change retentionMs' }).click()
     await dialog.getByRole('group').getByRole('button').last().click()

@@ -21,9 +21,9 @@ test('the first tab explains the verdict, and stays while it has records', () =>
   const states = ['retrying', 'parked', 'long-running'] as const
   assert.deepEqual(
     states.map((state) => firstTab(group(state), undefined)),
-    ['waiting', 'waiting', 'leased'],
+    ['waiting', 'parked', 'leased'],
   )
-  assert.equal(firstTab(group('parked', 1), undefined), 'parked')
+  assert.equal(firstTab(group('failing', 1), undefined), 'waiting')
   assert.equal(firstTab(group('parked', 1), 'waiting'), 'waiting')
   assert.equal(firstTab(group('retrying'), 'leased'), 'waiting')
   assert.equal(firstTab(group('stuck', 0), 'waiting'), 'leased')

@@ -1,0 +1,44 @@
+import { progressName, redriveCommand, unredrivenText } from '../../src/types/dead-letters.ts'
+import { api, body, problemIn } from '../api/client.ts'
+import { currentBroker } from '../api/connection.ts'
+import { useQuery } from '../api/hooks.ts'
+import { CodeLine } from '../ui/controls.tsx'
+import { topicLink } from '../ui/links.ts'
+import { lossIn } from '../ui/loss.ts'
+import type { LoadedGroup } from './use-group.ts'
+
+const REFRESH_MS = 5_000
+
+/** Where the failed records of a group go. It gives no count unless all partitions of that topic can be counted. */
+export function DeadLetters({ group, topic }: { group: LoadedGroup; topic: string }) {
+  const path = { topic, group: progressName(group) }
+  const load = async (signal: AbortSignal): Promise<number | undefined> => {
+    try {
+      const progress = await body(api.GET('/v1/topics/{topic}/groups/{group}', { params: { path }, signal }))
+      return progress.unknownPartitions === 0 ? progress.lag : undefined
+    } catch (error) {
+      if (problemIn(error).code !== 'group-not-found') throw error
+      const { partitions } = await body(api.GET('/v1/topics/{topic}', { params: { path }, signal }))
+      const { total, unknownCount } = lossIn(partitions)
+      return unknownCount === 0 ? total : undefined
+    }
+  }
+  const { data: count, problem } = useQuery(`${topic}/${path.group}`, load, REFRESH_MS)
+  // The verdict explains that the topic is gone.
+  if (problem?.code === 'topic-not-found') return null
+  return (
+    <div class="stack dead-letters">
+      <p>
+        Records that this group gives up on go to the topic{' '}
+        <a class="link" href={topicLink(topic)}>
+          {topic}
+        </a>
+        . {count !== undefined && problem === undefined && unredrivenText(count)}
+      </p>
+      <p class="muted">
+        This command copies those of this group back to {group.topic}, where every group gets them:
+      </p>
+      <CodeLine code={`${redriveCommand(group)} --url ${currentBroker.value.url}`} />
+    </div>
+  )
+}
