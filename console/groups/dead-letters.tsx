@@ -1,4 +1,4 @@
-import { progressName, redriveCommand, unredrivenText } from '../../src/types/dead-letters.ts'
+import { progressName, redriveCommand, unredrivenText } from '../../src/types/group-status.ts'
 import { api, body, problemIn } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks'
-import { progressCommand } from '../../src/types/dead-letters.ts'
-import { LAG_HISTORY } from '../../src/types/group-status.ts'
+import { LAG_HISTORY, progressCommand } from '../../src/types/group-status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'

@@ -1,8 +1,8 @@
 // The one place that judges a group. The API, the commands and the console only show what it says.
-import { progressCommand } from '../../types/dead-letters.ts'
 import type { GroupConfig } from '../../types/group-settings.ts'
 import {
   GROUP_STATES,
+  progressCommand,
   type GroupState,
   type GroupSummary,
   type GroupVerdict,

@@ -3,9 +3,8 @@ import { test } from 'node:test'
 
 import { errorPattern } from '../../../src/consumer-groups/coordinator/record-list.ts'
 import { verdictOf, type Facts } from '../../../src/consumer-groups/coordinator/verdict.ts'
-import { progressName } from '../../../src/types/dead-letters.ts'
 import { defaultGroupConfig, type GroupConfig } from '../../../src/types/group-settings.ts'
-import { GROUP_STATE_NAMES, type GroupState } from '../../../src/types/group-status.ts'
+import { GROUP_STATE_NAMES, progressName, type GroupState } from '../../../src/types/group-status.ts'
 
 const BEHIND: Facts = {
   name: 'mailer',
