@@ -104,7 +104,7 @@ test("a debtor's new connections wait, but a usual request from its address pass
   assert.ok(listener.connections.used > CLIENTS + 2, 'The bytes that wait are charged.')
   assert.match(await late, /length 10000$/)
   assert.ok(chunks.count > (CLIENTS / 2) * CHUNKS, `after ${chunks.count} chunks`)
-  assert.ok(listener.connections.used <= CLIENTS + 2, 'No bytes are charged any more.')
+  assert.ok(listener.connections.used <= CLIENTS + 2, 'The bytes are no longer charged.')
 })
 
 test('a timeout is judged only after the connection has had its turn', async (t) => {

@@ -103,7 +103,9 @@ async function copyAll(run: Run, progress: GroupName): Promise<void> {
     try {
       // One at a time, because the topic recognizes a repetition by its rising offset.
       for (const letter of letters.filter(isDue)) {
-        redriven += await retrying(() => copyBack(run, letter, partitionCount))
+        redriven += await retrying(() => copyBack(run, letter, partitionCount)).catch((error: unknown) => {
+          throw namingLetter(error, letter, run, progress)
+        })
         done.push(`${letter.partition}@${letter.offset}`)
       }
     } catch (error) {
@@ -119,6 +121,23 @@ async function copyAll(run: Run, progress: GroupName): Promise<void> {
     redriven === 0
       ? `${from} has no new dead letters of ${title(run)}.`
       : `Copied ${countText(redriven, 'dead letter')} from ${from} back to ${topic}. Every group of ${topic} gets them.`,
+  )
+}
+
+/** The header `synod-from` can make a letter too large for the topic that it came from. */
+function namingLetter(
+  error: unknown,
+  { partition, offset }: Letter,
+  { topic }: Run,
+  progress: GroupName,
+): unknown {
+  if (!(error instanceof ProblemError) || error.problem.code !== 'record-too-large') return error
+  return new CommandError(
+    EXIT.refused,
+    `Dead letter ${partition}@${offset} is too large for ${topic}. ${error.message}`,
+    {
+      hint: `Raise recordBytesMax with \`synod topic set\`, or skip it: synod group seek ${progress.topic} ${progress.name} --to ${partition}@${offset + 1}`,
+    },
   )
 }
 

@@ -159,7 +159,13 @@ export class OrderedConsumer implements Consumer, MemberListener {
       this.#owned.set(partition, owned)
       if (nextOffset < isolateBelow) this.#suspects.add(owned)
     }
-    const partitions = assignments.map(({ isolateBelow: _, ...shown }) => shown)
+    const partitions = assignments.map(({ partition, fence, nextOffset, attempt, source }) => ({
+      partition,
+      fence,
+      nextOffset,
+      attempt,
+      source,
+    }))
     this.#context.report({ type: 'assigned', partitions })
     this.#setState(assignments, 'reading')
   }
