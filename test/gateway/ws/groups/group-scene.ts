@@ -22,7 +22,7 @@ export interface SceneSetup {
 interface JoinOptions {
   readonly url?: string
   readonly member?: string | undefined
-  readonly id?: string | undefined
+  readonly groupId?: string | undefined
   readonly ack?: 'auto'
   readonly credit?: number
   readonly bytes?: number
@@ -99,7 +99,7 @@ export class GroupScene {
     const {
       url = this.url,
       member,
-      id,
+      groupId: id,
       ack,
       credit = PLENTY.records,
       bytes = PLENTY.bytes,

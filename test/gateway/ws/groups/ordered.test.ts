@@ -222,7 +222,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     const { groupId: id } = await first.next('subscribed')
     await first.received(1)
     await scene.crash(first)
-    const second = await scene.join({ member: 'w', id })
+    const second = await scene.join({ member: 'w', groupId: id })
     assert.deepEqual(pluck(await second.received(1), 'attempt'), [1])
     await scene.call('DELETE', '/groups/g')
     const credit = { records: 1, bytes: 1 }
