@@ -185,7 +185,8 @@ export async function slowPartition(scene: GroupScene): Promise<void> {
   await scene.produce(Array.from({ length: 60 }, () => ({ partition: 1, text: 'quick' })))
   worker.finishAll((id) => (id === '0@0' ? undefined : 'return'))
   await scene.until(({ lag }) => lag === 200)
-  assert.ok((await scene.status()).members[0]!.leased < 200, 'The worker has buffered the whole partition.')
+  // The worker has not buffered the whole partition. The count is as of a heartbeat, so it can still include the quick records.
+  await scene.until(({ members }) => members[0]!.leased < 200)
   worker.finish('0@0')
   await scene.until(({ lag }) => lag === 0)
   assert.equal(worker.started.length, 260)
