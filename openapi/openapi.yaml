@@ -12112,7 +12112,7 @@ paths:
       tags:
         - cluster
       summary: Name the cluster
-      description: The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+      description: The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
       requestBody:
         required: true
         content:

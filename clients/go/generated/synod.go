@@ -4912,7 +4912,7 @@ type ClientInterface interface {
 
 	// AlterClusterWithBody Name the cluster
 	//
-	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4921,7 +4921,7 @@ type ClientInterface interface {
 
 	// AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
 	//
-	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -5788,7 +5788,7 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // AlterClusterWithBody Name the cluster
 //
-// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5807,7 +5807,7 @@ func (c *Client) AlterClusterWithBody(ctx context.Context, contentType string, b
 
 // AlterClusterWithApplicationMergePatchPlusJSONBody Name the cluster
 //
-// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -12332,7 +12332,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterClusterWithBodyWithResponse Name the cluster
 	//
-	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -12341,7 +12341,7 @@ type ClientWithResponsesInterface interface {
 
 	// AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
 	//
-	// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+	// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -21808,7 +21808,7 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 
 // AlterClusterWithBodyWithResponse Name the cluster
 //
-// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21823,7 +21823,7 @@ func (c *ClientWithResponses) AlterClusterWithBodyWithResponse(ctx context.Conte
 
 // AlterClusterWithApplicationMergePatchPlusJSONBodyWithResponse Name the cluster
 //
-// The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+// The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //

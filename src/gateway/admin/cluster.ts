@@ -54,7 +54,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       access: 'admin',
       summary: 'Name the cluster',
       description:
-        'The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it.',
+        'The name is only a label. The console shows it on every page, even before login, so anyone can read it.',
       request: {
         body: {
           content: {

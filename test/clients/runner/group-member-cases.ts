@@ -119,7 +119,7 @@ export async function operator(scene: GroupScene): Promise<void> {
   await scene.call('POST', '/seek', { to: 'earliest' })
   await worker.loses('0@0')
   await worker.warns(/0@0.*group-operator/)
-  // The return of an aborted handler is no ack, so the record comes again.
+  // The library does not acknowledge the record of an aborted handler, so the broker delivers it again.
   worker.finish('0@0')
   await worker.holds(1)
   await scene.call('PATCH', '', { paused: true })

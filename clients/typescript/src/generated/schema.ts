@@ -619,7 +619,7 @@ export interface paths {
         head?: never;
         /**
          * Name the cluster
-         * @description The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs `admin`.
+         * @description The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
          */
         patch: operations["alterCluster"];
         trace?: never;

@@ -105,8 +105,8 @@ def sync_detailed(
 ) -> Response[Cluster | Problem]:
     """Name the cluster
 
-     The console shows the name on every page, also before a login, so it is no secret. Nothing else
-    depends on it. Needs `admin`.
+     The name is only a label. The console shows it on every page, even before login, so anyone can read
+    it. Needs `admin`.
 
     Args:
         body (ClusterChange):
@@ -137,8 +137,8 @@ def sync(
 ) -> Cluster | Problem | None:
     """Name the cluster
 
-     The console shows the name on every page, also before a login, so it is no secret. Nothing else
-    depends on it. Needs `admin`.
+     The name is only a label. The console shows it on every page, even before login, so anyone can read
+    it. Needs `admin`.
 
     Args:
         body (ClusterChange):
@@ -164,8 +164,8 @@ async def asyncio_detailed(
 ) -> Response[Cluster | Problem]:
     """Name the cluster
 
-     The console shows the name on every page, also before a login, so it is no secret. Nothing else
-    depends on it. Needs `admin`.
+     The name is only a label. The console shows it on every page, even before login, so anyone can read
+    it. Needs `admin`.
 
     Args:
         body (ClusterChange):
@@ -194,8 +194,8 @@ async def asyncio(
 ) -> Cluster | Problem | None:
     """Name the cluster
 
-     The console shows the name on every page, also before a login, so it is no secret. Nothing else
-    depends on it. Needs `admin`.
+     The name is only a label. The console shows it on every page, even before login, so anyone can read
+    it. Needs `admin`.
 
     Args:
         body (ClusterChange):

@@ -161,7 +161,7 @@ public class ClusterApi {
 
     /**
      * Name the cluster
-     * The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs &#x60;admin&#x60;.
+     * The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs &#x60;admin&#x60;.
      * @param clusterChange  (required)
      * @return Cluster
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -189,7 +189,7 @@ public class ClusterApi {
 
     /**
      * Name the cluster
-     * The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs &#x60;admin&#x60;.
+     * The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs &#x60;admin&#x60;.
      * @param clusterChange  (required)
      * @return ApiResponse&lt;Cluster&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -218,7 +218,7 @@ public class ClusterApi {
 
     /**
      * Name the cluster (asynchronously)
-     * The console shows the name on every page, also before a login, so it is no secret. Nothing else depends on it. Needs &#x60;admin&#x60;.
+     * The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs &#x60;admin&#x60;.
      * @param clusterChange  (required)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
