@@ -45,7 +45,7 @@ const englishOnly = {
 }
 
 const brokerBuild = build({
-  entryPoints: ['src/cli/main.ts', 'src/storage/leveldb/journal-reading.ts'],
+  entryPoints: ['src/cli/main.ts', 'src/replication/storage/leveldb/journal-reading.ts'],
   entryNames: '[name]',
   outbase: '.',
   outdir: OUT,

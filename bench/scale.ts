@@ -1,5 +1,5 @@
-import { ByteReader } from '../src/codec/bytes.ts'
-import { decodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
+import { ByteReader } from '../src/base/codec/bytes.ts'
+import { decodeHeartbeat } from '../src/replication/transport/codec/heartbeat-codec.ts'
 import { departureFigures, takeoverFigures } from './support/scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './support/scale-figures.ts'
 

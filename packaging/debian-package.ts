@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { VERSION } from '../src/version.ts'
+import { VERSION } from '../src/base/version.ts'
 import { fetchNode, NODE_VERSION, type Architecture } from './node-runtime.ts'
 import { runProgram } from './programs.ts'
 

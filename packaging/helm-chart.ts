@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { VERSION } from '../src/version.ts'
+import { VERSION } from '../src/base/version.ts'
 import { runProgram } from './programs.ts'
 
 /** Packs the chart into `out`, and returns its path. A packaged chart is a plain archive, so this needs no Helm. */

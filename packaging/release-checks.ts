@@ -5,7 +5,7 @@ import { join } from 'node:path'
 const VERSION_PLACES: readonly (readonly [file: string, pattern: RegExp])[] = [
   ['package.json', /^ {2}"version": "(.*)"/m],
   ['package-lock.json', /^ {2}"version": "(.*)"/m],
-  ['src/version.ts', /VERSION = '(.*)'/],
+  ['src/base/version.ts', /VERSION = '(.*)'/],
   ['openapi/openapi.yaml', /^ {2}version: (.*)/m],
   ['packaging/helm/synod/Chart.yaml', /^version: (.*)/m],
   ['packaging/helm/synod/Chart.yaml', /^appVersion: (.*)/m],
@@ -45,7 +45,7 @@ export function openSteps(root: string, version: string, git: (...args: string[]
       `Date the section ${version} of CHANGELOG.md.`,
     ],
     [
-      existsSync(join(root, 'test/upgrade/recordings', `${version}.tgz`)),
+      existsSync(join(root, 'test/system/upgrade/recordings', `${version}.tgz`)),
       `Record a data folder for later versions to read: npm run record-data -- ${version}`,
     ],
     [git('status', '--porcelain') === '', 'Commit all changes.'],

@@ -9,25 +9,25 @@ import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
 
 /** Fault injection, fuzzing and scenarios with real brokers are long, except for the smoke tests. Slowest first. */
-const LONG = ['flips/', 'fuzz/', 'chaos/', 'docs/tour', 'system/']
+const LONG = ['system/flips/', 'system/fuzz/', 'system/chaos/', 'docs/tour', 'system/']
 const SMOKE = 'system/smoke/'
 /** The simulators run with few seeds in the short suite, and with all seeds and mutants in the long one. */
-const SIMULATORS = ['sim-brokers/', 'sim/']
+const SIMULATORS = ['sim/']
 /** Slow files start first, so that the run does not end with one file running alone. */
 const START_ORDER = [
-  'sim/sim',
-  'sim-brokers/sim',
-  'sim-brokers/more',
+  'sim/core/sim',
+  'sim/brokers/sim',
+  'sim/brokers/more',
   ...SIMULATORS,
   ...LONG,
   'clients/',
   'tidy',
-  'transport/',
+  'replication/transport/',
   '',
 ]
 /** In these folders, loading and warming up the code takes longer than most tests, so the files of a subfolder share a process. */
 const SHARING =
-  /^(broker|bugs|cli|console|consumer-groups|controller|detector|gateway|history|partition|paxos|statistics|storage|time|trace|transport)\//
+  /^(api\/http|base\/time|broker|cli|console|consensus|replication|services\/(?!access)\w+|support)\//
 /** A file keeps its own process if it has top-level hooks or `await`, or if it measures or changes the process. */
 const NEEDS_OWN_PROCESS =
   /^(before|after)\w*\(|^(const .* = )?await |memoryUsage|cpuUsage|node:v8|globalThis/m

@@ -6,7 +6,14 @@ import { describe, test } from 'node:test'
 import { tempDir } from './support/temp-dir.ts'
 
 const DESIGN_LINES_MAX = 150
-const DESIGNED = ['paxos', 'storage', 'partition', 'controller', 'gateway']
+const DESIGNED = [
+  'consensus/paxos',
+  'replication',
+  'replication/storage',
+  'services/log',
+  'services/metadata',
+  'api/http',
+]
 
 function filesBelow(folder: string, ending: string): string[] {
   if (!existsSync(folder)) return []
@@ -97,7 +104,7 @@ describe('the house', () => {
   })
 
   test('keeps promises out of the core', () => {
-    const core = sources.filter((path) => /^src\/(paxos|detector)\//.test(path))
+    const core = sources.filter((path) => /^src\/consensus\/(paxos|detector)\//.test(path))
     assert.ok(core.length >= 10)
     assert.deepEqual(
       core.filter((path) => /\b(async|await|Promise)\b/.test(bare(path))),
@@ -183,8 +190,11 @@ describe('the house', () => {
     const named = (pattern: RegExp, source: string) =>
       new Set([...source.matchAll(pattern)].map(([, name]) => name))
     const protocol = text('docs/protocol.md')
-    assert.deepEqual(named(/`rules\.(\w+)`/g, protocol), named(/^ {2}(\w+)\(/gm, text('src/paxos/rules.ts')))
-    const mutants = filesBelow('test/sim/mutants', '.ts').map(text).join('\n')
+    assert.deepEqual(
+      named(/`rules\.(\w+)`/g, protocol),
+      named(/^ {2}(\w+)\(/gm, text('src/consensus/paxos/rules.ts')),
+    )
+    const mutants = filesBelow('test/sim/core/mutants', '.ts').map(text).join('\n')
     assert.deepEqual(
       [...named(/\bmutant\s`?([\w-]+)/g, protocol)].filter((name) => !mutants.includes(`'${name}'`)),
       [],
@@ -203,72 +213,47 @@ describe('the house', () => {
 
 /** Files that each break one rule, and the rule. */
 const PLANTED: readonly (readonly [path: string, rule: string, source: string])[] = [
-  ['src/paxos/planted.ts', 'layers', "import { a } from 'node:fs'\nexport const b = a\n"],
-  ['src/unlisted/planted.ts', 'layers', 'export const b = 1\n'],
-  ['src/partition/hosting/planted.ts', 'layers', "export { a } from '../log/partition.ts'\n"],
-  ['src/paxos/planted-clock.ts', 'no-restricted-globals', 'export const b = Date.now()\n'],
-  ['src/paxos/planted-chance.ts', 'no-restricted-properties', 'export const b = Math.random()\n'],
-  ['src/detector/planted.ts', 'no-restricted-globals', 'export const b = setTimeout(() => 1, 1)\n'],
-  [
-    'src/types/planted.ts',
-    'layers',
-    "import { SynodError } from '../errors.ts'\nexport const b = SynodError\n",
-  ],
-  ['src/storage/planted.ts', 'layers', "import { a } from '../paxos/paxos.ts'\nexport const b = a\n"],
-  [
-    'src/transport/planted.ts',
-    'layers',
-    "import type { LogStore } from '../storage/log-store.ts'\nexport type B = LogStore\n",
-  ],
-  [
-    'src/observability/planted.ts',
-    'layers',
-    "import { SynodError } from '../errors.ts'\nexport const b = SynodError\n",
-  ],
-  ['src/partition/planted.ts', 'layers', "import { a } from '../controller/a.ts'\nexport const b = a\n"],
-  ['src/controller/planted.ts', 'layers', "import { a } from '../gateway/a.ts'\nexport const b = a\n"],
-  ['src/gateway/planted.ts', 'layers', "import { a } from '../paxos/ballot.ts'\nexport const b = a\n"],
   ...Object.entries({
-    server: '../records/a.ts',
-    records: '../follow/a.ts',
-    follow: '../api/a.ts',
-    api: '../read/a.ts',
-    produce: '../read/a.ts',
-    'produce/ingest': '../../../paxos/a.ts',
-    read: '../ws/a.ts',
-    admin: '../docs/a.ts',
-    ws: '../produce/a.ts',
-    docs: '../dispatch.ts',
+    unlisted: '../base/ids.ts',
+    base: '../consensus/paxos/ballot.ts',
+    'consensus/paxos': 'node:fs',
+    'replication/storage': '../../consensus/paxos/paxos.ts',
+    'replication/transport': '../storage/log-store.ts',
+    'replication/hosting': '../../services/log/partition.ts',
+    'services/log': '../metadata/controller.ts',
+    'services/groups/machine': '../service.ts',
+    'api/service': 'hono',
+    'api/http': '../../services/log/partition.ts',
+    broker: '../../clients/typescript/src/client.ts',
+    cli: '../replication/errors.ts',
   }).map(
-    ([folder, target]) =>
-      [`src/gateway/${folder}/planted.ts`, 'layers', `export { a } from '${target}'\n`] as const,
+    ([folder, target]) => [`src/${folder}/planted.ts`, 'layers', `export { a } from '${target}'\n`] as const,
   ),
-  ['src/broker/planted.ts', 'layers', "import { a } from '../cli/main.ts'\nexport const b = a\n"],
-  ['src/cli/planted.ts', 'layers', "import { a } from '../broker.ts'\nexport const b = a\n"],
-  ['src/cli/commands/planted.ts', 'layers', "import { a } from '../../index.ts'\nexport const b = a\n"],
-  ['src/index.ts', 'layers', "export { a } from './paxos/paxos.ts'\n"],
+  ['src/consensus/paxos/planted-clock.ts', 'no-restricted-globals', 'export const b = Date.now()\n'],
+  ['src/consensus/paxos/planted-chance.ts', 'no-restricted-properties', 'export const b = Math.random()\n'],
+  ['src/consensus/detector/planted.ts', 'no-restricted-globals', 'export const b = setTimeout(() => 1, 1)\n'],
   [
-    'src/types/planted-cycle.ts',
+    'src/base/planted-cycle.ts',
     'no-cycle',
     "import { b } from './planted-cycle-back.ts'\nexport const a = (): unknown => b\n",
   ],
   [
-    'src/types/planted-cycle-back.ts',
+    'src/base/planted-cycle-back.ts',
     'no-cycle',
     "import { a } from './planted-cycle.ts'\nexport const b = (): unknown => a\n",
   ],
-  ['src/types/planted-float.ts', 'no-floating-promises', 'export function b(): void {\n  fetch("x")\n}\n'],
+  ['src/base/planted-float.ts', 'no-floating-promises', 'export function b(): void {\n  fetch("x")\n}\n'],
   [
-    'src/types/planted-type.ts',
+    'src/base/planted-type.ts',
     'consistent-type-imports',
     "import { Slot } from './ids.ts'\nexport type B = Slot\n",
   ],
   [
-    'src/types/planted-switch.ts',
+    'src/base/planted-switch.ts',
     'switch-exhaustiveness-check',
     "export function b(a: 'x' | 'y'): void {\n  switch (a) {\n    case 'x':\n      return\n  }\n}\n",
   ],
-  ['src/types/planted-any.ts', 'no-explicit-any', 'export const b: any = 1\n'],
+  ['src/base/planted-any.ts', 'no-explicit-any', 'export const b: any = 1\n'],
 ]
 
 interface LintReport {

@@ -1,17 +1,17 @@
-import { planChanges, type ClusterSnapshot } from '../../src/controller/operations/operation-plan.ts'
-import { CHANGES_MAX } from '../../src/controller/operations/operation-reconciler.ts'
+import { planChanges, type ClusterSnapshot } from '../../src/services/metadata/operations/operation-plan.ts'
+import { CHANGES_MAX } from '../../src/services/metadata/operations/operation-reconciler.ts'
 import {
   beginChange,
   assignedBrokers,
   recordConfiguration,
   switchOver,
-} from '../../src/controller/placement/placement-change.ts'
-import { place, type BrokerLoad } from '../../src/controller/placement/placement.ts'
-import { encodeMessageFrame } from '../../src/transport/codec/frames.ts'
-import { brokerId, groupId, topicId, type BrokerId } from '../../src/types/ids.ts'
-import type { PartitionPlacement } from '../../src/types/topic.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
-import { VirtualCluster } from '../../test/paxos/virtual-cluster.ts'
+} from '../../src/services/metadata/placement/placement-change.ts'
+import { place, type BrokerLoad } from '../../src/services/metadata/placement/placement.ts'
+import { encodeMessageFrame } from '../../src/replication/transport/codec/frames.ts'
+import { brokerId, groupId, topicId, type BrokerId } from '../../src/base/ids.ts'
+import type { PartitionPlacement } from '../../src/base/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/base/topic-settings.ts'
+import { VirtualCluster } from '../../test/consensus/paxos/virtual-cluster.ts'
 
 const REPLICATION_FACTOR = 3
 const RECORD_BYTES = 1_024

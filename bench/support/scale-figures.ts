@@ -1,10 +1,10 @@
-import { ByteWriter } from '../../src/codec/bytes.ts'
-import { place, type BrokerLoad } from '../../src/controller/placement/placement.ts'
-import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import { GOSSIP_MAX } from '../../src/detector/seen-stores.ts'
-import { STARTS_MAX } from '../../src/detector/starts.ts'
-import { encodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
-import { brokerId, type BrokerId, type StoreId } from '../../src/types/ids.ts'
+import { ByteWriter } from '../../src/base/codec/bytes.ts'
+import { place, type BrokerLoad } from '../../src/services/metadata/placement/placement.ts'
+import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
+import { GOSSIP_MAX } from '../../src/consensus/detector/seen-stores.ts'
+import { STARTS_MAX } from '../../src/consensus/detector/starts.ts'
+import { encodeHeartbeat } from '../../src/replication/transport/codec/heartbeat-codec.ts'
+import { brokerId, type BrokerId, type StoreId } from '../../src/base/ids.ts'
 
 const REPLICATION_FACTOR = 3
 const HEARTBEATS_PER_SECOND = 10

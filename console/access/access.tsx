@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { AUDIT_TOPIC } from '../../src/types/topic.ts'
+import { AUDIT_TOPIC } from '../../src/base/topic.ts'
 import { caller, isLoggedIn, may } from '../api/caller.ts'
 import { clusterNowMs } from '../ui/clock.ts'
 import { Button } from '../ui/controls.tsx'

@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
-import type { AuditEvent } from '../../src/audit/events.ts'
-import { AUDIT_TOPIC } from '../../src/types/topic.ts'
+import type { AuditEvent } from '../../src/services/access/audit/events.ts'
+import { AUDIT_TOPIC } from '../../src/base/topic.ts'
 import { api, body, problemIn } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import { Button, Segmented } from '../ui/controls.tsx'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { GRANT } from '../../src/access/grants.ts'
-import { KEY_NAME } from '../../src/access/principal.ts'
+import { GRANT } from '../../src/services/access/grants.ts'
+import { KEY_NAME } from '../../src/services/access/principal.ts'
 import { caller, logIn } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'

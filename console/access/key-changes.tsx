@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { GRANT } from '../../src/access/grants.ts'
+import { GRANT } from '../../src/services/access/grants.ts'
 import { caller } from '../api/caller.ts'
 import { api, body, etagOf } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { ANONYMOUS } from '../../src/access/principal.ts'
+import { ANONYMOUS } from '../../src/services/access/principal.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery, type Query } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'

@@ -1,4 +1,4 @@
-import { GRANT, may, type Grant } from '../../src/access/grants.ts'
+import { GRANT, may, type Grant } from '../../src/services/access/grants.ts'
 import { listText, plural } from '../ui/format.ts'
 
 /** What a key can be for, in the words of its user. `work` takes two grants, which are easy to get wrong. */

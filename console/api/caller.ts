@@ -1,6 +1,6 @@
 import { computed, effect, signal } from '@preact/signals'
 import { SynodProblem } from '../../clients/typescript/src/problem.ts'
-import { missingGrants, type Requirement, type Target } from '../../src/access/requirements.ts'
+import { missingGrants, type Requirement, type Target } from '../../src/services/access/requirements.ts'
 import { api, body, problemIn, rejections, token } from './client.ts'
 import { currentBroker, HOME } from './connection.ts'
 import { SERVED } from './served.ts'

@@ -1,4 +1,4 @@
-import type { TraceEvent } from '../../src/trace/event.ts'
+import type { TraceEvent } from '../../src/consensus/trace/event.ts'
 
 /** Real traces lack these fields, because only a simulation knows them. */
 interface Annotations {

@@ -1,5 +1,5 @@
-import type { MessageTrace } from '../../src/trace/event.ts'
-import { pairMessages } from '../../src/trace/pair-messages.ts'
+import type { MessageTrace } from '../../src/consensus/trace/event.ts'
+import { pairMessages } from '../../src/consensus/trace/pair-messages.ts'
 import type { Annotated, DiagramEvent } from './events.ts'
 import { phasesOf, type Phase } from './phases.ts'
 import { withoutRoutine } from './routine.ts'

@@ -1,4 +1,4 @@
-import type { ChosenTrace, MessageTrace, SyncTrace } from '../../src/trace/event.ts'
+import type { ChosenTrace, MessageTrace, SyncTrace } from '../../src/consensus/trace/event.ts'
 import { durationText, listText } from '../ui/format.ts'
 import type { Annotated } from './events.ts'
 

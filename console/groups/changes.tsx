@@ -1,6 +1,6 @@
 import type { ComponentProps } from 'preact'
 import { useState } from 'preact/hooks'
-import type { GroupConfig } from '../../src/types/group-settings.ts'
+import type { GroupConfig } from '../../src/services/groups/port/settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'

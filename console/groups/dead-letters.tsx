@@ -1,4 +1,4 @@
-import { progressName, redriveCommand, unredrivenText } from '../../src/types/group-status.ts'
+import { progressName, redriveCommand, unredrivenText } from '../../src/services/groups/port/status.ts'
 import { api, body, problemIn } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { LAG_HISTORY, progressCommand } from '../../src/types/group-status.ts'
+import { LAG_HISTORY, progressCommand } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'
 import { useQuery } from '../api/hooks.ts'

@@ -1,4 +1,4 @@
-import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../src/types/group-status.ts'
+import { RECORD_ACTIONS, type RecordAction, type RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'

@@ -1,5 +1,5 @@
 import { itemSources, memberSources } from '../../src/cli/json-members.ts'
-import type { GroupState, RecordState } from '../../src/types/group-status.ts'
+import type { GroupState, RecordState } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'
 

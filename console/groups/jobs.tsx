@@ -1,6 +1,6 @@
 // The records of a group that run, wait or are parked: their tabs, and their errors.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { RECORD_STATES, type RecordState } from '../../src/types/group-status.ts'
+import { RECORD_STATES, type RecordState } from '../../src/services/groups/port/status.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Schemas } from '../api/types.ts'

@@ -1,4 +1,4 @@
-import { defaultGroupConfig, groupSettings } from '../../src/types/group-settings.ts'
+import { defaultGroupConfig, groupSettings } from '../../src/services/groups/port/settings.ts'
 import { Button } from '../ui/controls.tsx'
 import { Section } from '../ui/layout.tsx'
 import { topicLink } from '../ui/links.ts'

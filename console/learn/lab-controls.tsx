@@ -1,4 +1,4 @@
-import { VOTERS_MAX } from '../../src/paxos/state.ts'
+import { VOTERS_MAX } from '../../src/consensus/paxos/state.ts'
 import { Button, Segmented } from '../ui/controls.tsx'
 import { linkName } from './lab/cluster.ts'
 import { chosenIn, holdersOf, leadersIn, type Snapshot } from './lab/snapshot.ts'

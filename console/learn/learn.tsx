@@ -1,5 +1,5 @@
 import { useMemo, useRef } from 'preact/hooks'
-import { majority } from '../../src/types/majority.ts'
+import { majority } from '../../src/base/majority.ts'
 import { MessageDiagram } from '../diagram/message-diagram.tsx'
 import { ReplayControls, useReplay, type Replay } from '../diagram/replay.tsx'
 import { hueOf } from '../ui/brokers.tsx'

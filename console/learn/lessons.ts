@@ -1,4 +1,4 @@
-import { majority } from '../../src/types/majority.ts'
+import { majority } from '../../src/base/majority.ts'
 import { listText } from '../ui/format.ts'
 import { chosenIn, conflictIn, holdersOf, leadersIn, upCount, type Snapshot } from './lab/snapshot.ts'
 import type { Lesson } from './lesson.ts'

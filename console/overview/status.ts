@@ -1,4 +1,4 @@
-import { majority } from '../../src/types/majority.ts'
+import { majority } from '../../src/base/majority.ts'
 import type { Cluster } from '../api/cluster-state.ts'
 import type { Schemas } from '../api/types.ts'
 import { brokersText, countText, durationText, plural, upperFirst } from '../ui/format.ts'

@@ -1,5 +1,5 @@
-import { isMessage } from '../../src/trace/event.ts'
-import { majority } from '../../src/types/majority.ts'
+import { isMessage } from '../../src/consensus/trace/event.ts'
+import { majority } from '../../src/base/majority.ts'
 import { brokersText, countText, decimalText, durationText, plural, upperFirst } from '../ui/format.ts'
 import { leaderOf, slotFacts, type Leadership, type Paxos, type Story } from './story.ts'
 

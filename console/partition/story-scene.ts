@@ -1,4 +1,4 @@
-import { isMessage, type TraceEvent } from '../../src/trace/event.ts'
+import { isMessage, type TraceEvent } from '../../src/consensus/trace/event.ts'
 import type { Phase } from '../diagram/phases.ts'
 import { sceneOf, type Item, type Scene } from '../diagram/scene.ts'
 import { durationText } from '../ui/format.ts'

@@ -1,6 +1,6 @@
 import type { components } from '../../clients/typescript/src/generated/schema.ts'
-import type { TraceEvent } from '../../src/trace/event.ts'
-import { majority } from '../../src/types/majority.ts'
+import type { TraceEvent } from '../../src/consensus/trace/event.ts'
+import { majority } from '../../src/base/majority.ts'
 
 export type Paxos = components['schemas']['Paxos']
 export type PaxosEvent = components['schemas']['PaxosEvent']

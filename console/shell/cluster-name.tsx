@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../src/types/ids.ts'
+import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../src/base/ids.ts'
 import { whyRefused } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'
 import { clusterName, useNameUpdates } from '../api/cluster-name.ts'

@@ -1,6 +1,6 @@
 import type { ComponentProps } from 'preact'
 import { useState } from 'preact/hooks'
-import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'
 import type { Schemas } from '../api/types.ts'

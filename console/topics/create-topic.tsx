@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME, TOPIC_NAME_HINT } from '../../src/types/topic.ts'
+import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME, TOPIC_NAME_HINT } from '../../src/base/topic.ts'
 import { caller } from '../api/caller.ts'
 import { api } from '../api/client.ts'
 import { curlFor } from '../api/curl.ts'

@@ -1,5 +1,5 @@
-import { inSyncNeeded } from '../../src/types/majority.ts'
-import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import { inSyncNeeded } from '../../src/base/majority.ts'
+import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, countText, listText, plural } from '../ui/format.ts'
 import { limitsOf, loweredLimits, recordsIn } from '../ui/loss.ts'

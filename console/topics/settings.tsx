@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../src/types/topic.ts'
+import { topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../src/base/topic.ts'
 import { Button } from '../ui/controls.tsx'
 import { countText } from '../ui/format.ts'
 import { Section } from '../ui/layout.tsx'

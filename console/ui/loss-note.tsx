@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import { api, body } from '../api/client.ts'
 import { useQuery } from '../api/hooks.ts'
 import type { Problem } from '../api/types.ts'

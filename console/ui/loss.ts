@@ -1,4 +1,4 @@
-import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import type { TopicConfig } from '../../src/base/topic-settings.ts'
 import type { Schemas } from '../api/types.ts'
 import { countText, plural } from './format.ts'
 

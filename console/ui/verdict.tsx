@@ -1,4 +1,4 @@
-import { GROUP_STATES } from '../../src/types/group-status.ts'
+import { GROUP_STATES } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
 
 const TONES = { ok: '', warning: 'attention', problem: 'trouble' }

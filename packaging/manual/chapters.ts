@@ -62,8 +62,6 @@ const CHAPTERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'docs/glossary.md': 'Glossary',
   },
 }
-/** These are only of use with the source code. */
-const LEFT_OUT = ['docs/api-tests.md']
 
 /** A new file in docs/ appears in a last chapter until it gets a place above. */
 export function sources(): Source[] {
@@ -72,10 +70,7 @@ export function sources(): Source[] {
   )
   const others = readdirSync('docs')
     .map((name) => `docs/${name}`)
-    .filter(
-      (file) =>
-        file.endsWith('.md') && !LEFT_OUT.includes(file) && !listed.some((each) => each.file === file),
-    )
+    .filter((file) => file.endsWith('.md') && !listed.some((each) => each.file === file))
     .map((file) => ({ file, chapter: 'More', label: undefined }))
   return [...listed, ...others]
     .filter(({ file }) => existsSync(file))

@@ -1,8 +1,8 @@
-import type { AuditDestination } from '../audit/topic-writer.ts'
-import type { Metadata } from '../controller/metadata/metadata.ts'
-import type { TopicDirectory } from '../controller/topics.ts'
-import type { Log } from '../types/log.ts'
-import { AUDIT_TOPIC } from '../types/topic.ts'
+import type { AuditDestination } from '../services/access/audit/topic-writer.ts'
+import type { Metadata } from '../services/metadata/machine/metadata.ts'
+import type { TopicDirectory } from '../services/metadata/topics.ts'
+import type { Log } from '../services/log/port/log.ts'
+import { AUDIT_TOPIC } from '../base/topic.ts'
 
 const RETENTION_MS = 90 * 24 * 3_600_000
 

@@ -1,13 +1,13 @@
-import { Hosting } from '../partition/hosting/hosting.ts'
-import { sleep } from '../time/clock.ts'
-import type { BrokerId, GroupId } from '../types/ids.ts'
-import type { Metadata } from '../controller/metadata/metadata.ts'
-import { SynodError } from '../errors.ts'
-import type { Ports } from '../gateway/ports.ts'
-import type { Message } from '../paxos/messages.ts'
-import { DamagedStoreError } from '../storage/storage-errors.ts'
-import type { TransportHandlers } from '../transport/transport.ts'
-import type { Health } from '../types/status.ts'
+import { Hosting } from '../replication/hosting/hosting.ts'
+import { sleep } from '../base/time/clock.ts'
+import type { BrokerId, GroupId } from '../base/ids.ts'
+import type { Metadata } from '../services/metadata/machine/metadata.ts'
+import { SynodError } from '../base/errors.ts'
+import type { Ports } from '../api/http/ports.ts'
+import type { Message } from '../consensus/paxos/messages.ts'
+import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
+import type { TransportHandlers } from '../replication/transport/transport.ts'
+import type { Health } from '../base/status.ts'
 import { ControlPlane } from './control-plane.ts'
 import { groupKinds } from './group-kinds.ts'
 import type { DamageMonitor } from './monitors/damage-monitor.ts'
@@ -42,7 +42,7 @@ const TYPED_WAIT_MS = 1_000
 
 /**
  * The life cycle of a broker without its gateway: `listen`, `join`, then `leave` or `fail`, then `stop`. The same code
- * runs in a real process (src/broker.ts) and in the simulator; only the `Environment` differs.
+ * runs in a real process (src/broker/broker.ts) and in the simulator; only the `Environment` differs.
  */
 export class Composition {
   readonly engine: Engine

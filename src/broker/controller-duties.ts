@@ -1,10 +1,10 @@
-import type { GroupAdmin } from '../partition/routing/group-admin.ts'
-import type { BrokerId } from '../types/ids.ts'
-import { LeaderBalancer } from '../controller/placement/leader-balancer.ts'
-import type { Leaderships } from '../controller/leaderships.ts'
-import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
-import { OperationReconciler } from '../controller/operations/operation-reconciler.ts'
-import { leaderState, type Inspector } from '../partition/routing/inspect.ts'
+import type { GroupAdmin } from '../replication/routing/group-admin.ts'
+import type { BrokerId } from '../base/ids.ts'
+import { LeaderBalancer } from '../services/metadata/placement/leader-balancer.ts'
+import type { Leaderships } from '../services/insight/leaderships.ts'
+import type { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
+import { OperationReconciler } from '../services/metadata/operations/operation-reconciler.ts'
+import { leaderState, type Inspector } from '../replication/routing/inspect.ts'
 import type { Engine } from './engine.ts'
 
 const REPORT_TIMEOUT_MS = 2_000

@@ -1,8 +1,8 @@
-import type { GroupKind, InternalTopic } from '../partition/hosting/group-kind.ts'
-import { recordsKind } from '../partition/log/partition.ts'
-import { TailCache } from '../partition/log/tail-cache.ts'
-import { unknownFeature } from '../types/feature-level.ts'
-import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../types/topic.ts'
+import type { GroupKind, InternalTopic } from '../replication/hosting/group-kind.ts'
+import { recordsKind } from '../services/log/partition.ts'
+import { TailCache } from '../services/log/tail-cache.ts'
+import { unknownFeature } from '../base/feature-level.ts'
+import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../base/topic.ts'
 import type { Engine } from './engine.ts'
 
 /** List each further state machine here (CONTRIBUTING.md#adding-a-state-machine). */

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { makeFolder, readText } from '../storage/folder.ts'
-import { parseIdentity } from '../storage/identity.ts'
-import { LevelLogStore, type LevelStoreOptions } from '../storage/leveldb/level-log-store.ts'
-import type { StoreIdentity } from '../storage/log-store.ts'
-import { NotesOnDisk } from '../storage/notes.ts'
-import { setStoreAside } from '../storage/recovery/set-aside.ts'
-import { DamagedStoreError, DataFolderError } from '../storage/storage-errors.ts'
+import { makeFolder, readText } from '../replication/storage/folder.ts'
+import { parseIdentity } from '../replication/storage/identity.ts'
+import { LevelLogStore, type LevelStoreOptions } from '../replication/storage/leveldb/level-log-store.ts'
+import type { StoreIdentity } from '../replication/storage/log-store.ts'
+import { NotesOnDisk } from '../replication/storage/notes.ts'
+import { setStoreAside } from '../replication/storage/recovery/set-aside.ts'
+import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {
   /** A single broker cannot rebuild its data, so its damaged store is never replaced. */

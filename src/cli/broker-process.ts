@@ -1,5 +1,5 @@
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { memoryLimitBytes } from '../config/memory.ts'
+import { memoryLimitBytes } from '../broker/config/memory.ts'
 
 /** Options of Node that a broker runs with. Node and the C library read them only when the process starts. */
 const FLAGS = [

@@ -1,4 +1,4 @@
-import { isLoopbackUrl } from '../types/loopback.ts'
+import { isLoopbackUrl } from '../base/loopback.ts'
 import { credential } from './access/credentials.ts'
 import { fetchTrust, handshakeError } from './access/trust.ts'
 import { codeOf, CommandError, EXIT } from './exit-codes.ts'

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander'
-import { VERSION } from '../version.ts'
+import { VERSION } from '../base/version.ts'
 import { restartAsBrokerProcess } from './broker-process.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from './exit-codes.ts'
 import { errorColors, processOutput, type Output } from './output.ts'

@@ -1,5 +1,5 @@
 import pc from 'picocolors'
-import { escapeLineSeparators } from '../types/json-line.ts'
+import { escapeLineSeparators } from '../base/json-line.ts'
 import { EXIT } from './exit-codes.ts'
 
 const LINE_LENGTH = 80

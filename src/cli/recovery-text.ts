@@ -1,4 +1,4 @@
-import type { RecoveredCopyJson, RecoveryJson } from '../types/operation.ts'
+import type { RecoveredCopyJson, RecoveryJson } from '../services/metadata/port/operation.ts'
 import { table } from './output.ts'
 
 /** Shows what a recovery keeps, so that the operator can decide. `confirm` is the command that carries it out. */

@@ -1,4 +1,4 @@
-import { IncompatibleVersionError } from '../types/feature-level.ts'
+import { IncompatibleVersionError } from '../base/feature-level.ts'
 import { codeOf, CommandError, EXIT } from './exit-codes.ts'
 
 /** The system calls that can fail when a broker opens a port. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId, type BrokerId } from '../../src/types/ids.ts'
-import type { Operation } from '../../src/types/operation.ts'
-import type { Topic } from '../../src/types/topic.ts'
-import { withTopic } from '../partition/with-topic.ts'
+import { brokerId, type BrokerId } from '../../src/base/ids.ts'
+import type { Operation } from '../../src/services/metadata/port/operation.ts'
+import type { Topic } from '../../src/base/topic.ts'
+import { withTopic } from '../replication/with-topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)

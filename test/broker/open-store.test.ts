@@ -3,9 +3,9 @@ import { mkdir, readdir, readFile, rename, rm, rmdir, symlink, writeFile } from 
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { openBrokerStore } from '../../src/broker/open-store.ts'
-import { DamagedStoreError, DataFolderError } from '../../src/storage/storage-errors.ts'
-import { brokerId } from '../../src/types/ids.ts'
-import { bodiesOf, GROUP, persist, SampleLog } from '../storage/samples.ts'
+import { DamagedStoreError, DataFolderError } from '../../src/replication/storage/storage-errors.ts'
+import { brokerId } from '../../src/base/ids.ts'
+import { bodiesOf, GROUP, persist, SampleLog } from '../replication/storage/samples.ts'
 import { tempDir } from '../support/temp-dir.ts'
 
 function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import type { Operation } from '../../src/types/operation.ts'
-import type { Topic } from '../../src/types/topic.ts'
+import type { Operation } from '../../src/services/metadata/port/operation.ts'
+import type { Topic } from '../../src/base/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 const PARTITIONS = 5

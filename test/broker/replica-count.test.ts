@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
-import { brokerId } from '../../src/types/ids.ts'
+import { brokerId } from '../../src/base/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { ended, hasReplicas, ids, metadataOf, topicOn } from './recovery/scene.ts'
 

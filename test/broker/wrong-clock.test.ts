@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Topic } from '../../src/types/topic.ts'
-import { withTopic } from '../partition/with-topic.ts'
+import type { Topic } from '../../src/base/topic.ts'
+import { withTopic } from '../replication/with-topic.ts'
 import { readAll, type TestCluster } from '../support/cluster.ts'
 
 const MINUTE_MS = 60_000

@@ -14,11 +14,11 @@ import {
   type WebSocketLike,
 } from '../../clients/typescript/src/client.ts'
 import { decodeFrame } from '../../clients/typescript/src/frames.ts'
-import { SynodError } from '../../src/errors.ts'
-import { Gateway } from '../../src/gateway/gateway.ts'
-import type { Topic } from '../../src/types/topic.ts'
+import { SynodError } from '../../src/base/errors.ts'
+import { Gateway } from '../../src/api/http/gateway.ts'
+import type { Topic } from '../../src/base/topic.ts'
 import { eventually } from '../support/eventually.ts'
-import { fakePorts, type FakePorts } from '../gateway/fakes.ts'
+import { fakePorts, type FakePorts } from '../api/http/fakes.ts'
 
 interface Broker {
   readonly gateway: Gateway

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 
 import { firstTab, jobsOf } from '../../console/groups/job-text.ts'
 import { groupsText, memberEvents, seekText } from '../../console/groups/state.ts'
-import type { GroupState } from '../../src/types/group-status.ts'
+import type { GroupState } from '../../src/services/groups/port/status.ts'
 
 test('the sentence of a list is about all its pages, and does not call an incomplete list fine', () => {
   const text = (groups: number, problems: number, warnings: number, incomplete = false) =>

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { stoppedText, summaryOf, warningOf } from '../../console/topics/sentences.ts'
 import { isHarmless, lossAtLimits, lossIn, lossText } from '../../console/ui/loss.ts'
 import { mistakeIn, valueText } from '../../console/ui/settings/values.ts'
-import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/types/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../src/base/topic-settings.ts'
 
 const WEEK_MS = 7 * 86_400_000
 const LED = { leader: '1', logStart: 5, highWatermark: 1_005, sizeBytes: 1_500 }

@@ -1,5 +1,5 @@
-import type { PaxosEvent } from '../../src/paxos/effects.ts'
-import type { StoreId } from '../../src/types/ids.ts'
+import type { PaxosEvent } from '../../src/consensus/paxos/effects.ts'
+import type { StoreId } from '../../src/base/ids.ts'
 
 class AllStores extends Set<StoreId> {
   override has(): boolean {

@@ -1,10 +1,14 @@
 import { crc32 } from 'node:zlib'
-import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import type { Message, MessageKind } from '../../src/paxos/messages.ts'
-import { ENTRY_KIND } from '../../src/paxos/state.ts'
-import { fieldsOf, MESSAGE_TYPES, type FieldForm } from '../../src/transport/codec/message-codec.ts'
-import { DIGEST_POSITIONS_MAX, type Digest } from '../../src/types/digest.ts'
-import { groupId, slot, storeId, type BrokerId } from '../../src/types/ids.ts'
+import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
+import type { Message, MessageKind } from '../../src/consensus/paxos/messages.ts'
+import { ENTRY_KIND } from '../../src/consensus/paxos/state.ts'
+import {
+  fieldsOf,
+  MESSAGE_TYPES,
+  type FieldForm,
+} from '../../src/replication/transport/codec/message-codec.ts'
+import { DIGEST_POSITIONS_MAX, type Digest } from '../../src/replication/digest.ts'
+import { groupId, slot, storeId, type BrokerId } from '../../src/base/ids.ts'
 import fc, { type Arbitrary } from 'fast-check'
 
 const u32 = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 0xffffffff }), fc.constant(0xffffffff))

@@ -1,4 +1,4 @@
-import { invariant } from '../../src/types/invariant.ts'
+import { invariant } from '../../src/base/invariant.ts'
 
 interface Scheduled {
   readonly atMs: number

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import type { KeyValue, Pair } from '../../src/storage/key-value.ts'
-import { recordKey } from '../../src/storage/keys.ts'
+import type { KeyValue, Pair } from '../../src/replication/storage/key-value.ts'
+import { recordKey } from '../../src/replication/storage/keys.ts'
 
 /** Every record of a journal. */
 export async function recordsOf(journal: KeyValue): Promise<readonly Pair[]> {

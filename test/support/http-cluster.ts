@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
-import { fixedSecrets, type ClusterSecrets } from '../../src/types/cluster-secrets.ts'
-import { HttpTransport, type HttpTransportOptions } from '../../src/transport/http-transport.ts'
+import { fixedSecrets, type ClusterSecrets } from '../../src/base/cluster-secrets.ts'
+import { HttpTransport, type HttpTransportOptions } from '../../src/replication/transport/http-transport.ts'
 import type {
   ClusterBootstrap,
   Hello,
   PeerAddress,
   PeerRequest,
   TransportHandlers,
-} from '../../src/transport/transport.ts'
-import type { Digest } from '../../src/types/digest.ts'
-import { brokerId, type BrokerId, type GroupId } from '../../src/types/ids.ts'
-import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import type { Message } from '../../src/paxos/messages.ts'
+} from '../../src/replication/transport/transport.ts'
+import type { Digest } from '../../src/replication/digest.ts'
+import { brokerId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
+import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
+import type { Message } from '../../src/consensus/paxos/messages.ts'
 
 export interface Received {
   readonly from: BrokerId

@@ -1,8 +1,8 @@
-import { ByteReader } from '../../src/codec/bytes.ts'
-import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import { SynodError } from '../../src/errors.ts'
-import type { Message } from '../../src/paxos/messages.ts'
-import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
+import { ByteReader } from '../../src/base/codec/bytes.ts'
+import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
+import { SynodError } from '../../src/base/errors.ts'
+import type { Message } from '../../src/consensus/paxos/messages.ts'
+import { decodeDigest } from '../../src/replication/transport/codec/digest-codec.ts'
 import {
   FRAME_TYPE,
   framesOf,
@@ -10,9 +10,9 @@ import {
   encodeHeartbeatFrame,
   encodeMessageFrame,
   type EncodedFrame,
-} from '../../src/transport/codec/frames.ts'
-import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
-import { decodeMessage, messageKindOf } from '../../src/transport/codec/message-codec.ts'
+} from '../../src/replication/transport/codec/frames.ts'
+import { decodeHeartbeat } from '../../src/replication/transport/codec/heartbeat-codec.ts'
+import { decodeMessage, messageKindOf } from '../../src/replication/transport/codec/message-codec.ts'
 import {
   PeerLost,
   PeerUnreachable,
@@ -22,9 +22,9 @@ import {
   type PeerRequest,
   type Transport,
   type TransportHandlers,
-} from '../../src/transport/transport.ts'
-import type { Digest } from '../../src/types/digest.ts'
-import type { BrokerId, GroupId } from '../../src/types/ids.ts'
+} from '../../src/replication/transport/transport.ts'
+import type { Digest } from '../../src/replication/digest.ts'
+import type { BrokerId, GroupId } from '../../src/base/ids.ts'
 
 type RequestOptions = { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined }
 

@@ -1,4 +1,4 @@
-import { invariant } from '../../src/types/invariant.ts'
+import { invariant } from '../../src/base/invariant.ts'
 
 /**
  * A seeded random stream (mulberry32). Give each independent user its own stream with `fork`, so that an additional

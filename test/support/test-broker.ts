@@ -1,23 +1,23 @@
 import { randomUUID } from 'node:crypto'
-import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
+import { fixedSecrets } from '../../src/base/cluster-secrets.ts'
 import { Composition } from '../../src/broker/composition.ts'
 import type { ControlPlane } from '../../src/broker/control-plane.ts'
 import type { Engine } from '../../src/broker/engine.ts'
 import type { Membership } from '../../src/broker/membership/membership.ts'
 import type { DiskMonitor } from '../../src/broker/monitors/disk-monitor.ts'
 import type { Services } from '../../src/broker/services.ts'
-import type { BrokerConfig } from '../../src/config.ts'
-import { memoryShares } from '../../src/config/memory.ts'
-import type { Logger } from '../../src/observability/logger.ts'
-import { NO_STAGES } from '../../src/observability/stages.ts'
-import { Partition } from '../../src/partition/log/partition.ts'
-import { decodeBody, encodeBody, json } from '../../src/partition/routing/call.ts'
-import { MemoryIdentityFile } from '../../src/storage/identity.ts'
-import type { JournaledStore } from '../../src/storage/journaled-store.ts'
-import { openMemoryStore } from '../../src/storage/memory-log-store.ts'
-import { MemoryNotes } from '../../src/storage/notes.ts'
-import type { StoreTuning } from '../../src/storage/options.ts'
-import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/types/ids.ts'
+import type { BrokerConfig } from '../../src/broker/config/config.ts'
+import { memoryShares } from '../../src/broker/config/memory.ts'
+import type { Logger } from '../../src/base/observability/logger.ts'
+import { NO_STAGES } from '../../src/base/observability/stages.ts'
+import { Partition } from '../../src/services/log/partition.ts'
+import { decodeBody, encodeBody, json } from '../../src/replication/routing/call.ts'
+import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
+import type { JournaledStore } from '../../src/replication/storage/journaled-store.ts'
+import { openMemoryStore } from '../../src/replication/storage/memory-log-store.ts'
+import { MemoryNotes } from '../../src/replication/storage/notes.ts'
+import type { StoreTuning } from '../../src/replication/storage/options.ts'
+import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/base/ids.ts'
 import type { MemoryNetwork, MemoryTransport } from './memory-transport.ts'
 import { PausableKeyValue } from './pausable-key-value.ts'
 import type { VirtualClock } from './virtual-clock.ts'
@@ -60,7 +60,7 @@ export function portOf(id: number): number {
   return BASE_PORT + id
 }
 
-/** A broker without HTTP: the composition of `src/broker.ts` over a disk and a network in memory. */
+/** A broker without HTTP: the composition of `src/broker/broker.ts` over a disk and a network in memory. */
 export class TestBroker {
   readonly id: BrokerId
   readonly store: JournaledStore

@@ -1,5 +1,5 @@
-import type { Moment } from '../../src/paxos/effects.ts'
-import type { Clock, Timer } from '../../src/time/clock.ts'
+import type { Moment } from '../../src/consensus/paxos/effects.ts'
+import type { Clock, Timer } from '../../src/base/time/clock.ts'
 import { EventQueue } from './event-queue.ts'
 
 /** Lets a simulator control a clock, so that it can drift, pause and stop with its process. */

@@ -1,5 +1,5 @@
 import { request, type IncomingMessage } from 'node:http'
-import { onLines, type IngestLine } from '../gateway/support/open-ingest.ts'
+import { onLines, type IngestLine } from '../api/http/support/open-ingest.ts'
 import type { Acknowledged } from './producers.ts'
 
 /** Lines that are sent and have no receipt. */

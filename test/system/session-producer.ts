@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
-import { SessionClient } from '../gateway/ws/session-client.ts'
+import { SessionClient } from '../api/http/ws/session-client.ts'
 import { within } from '../support/eventually.ts'
 import type { Acknowledged } from './producers.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
-import { SessionClient, type AnyServerFrame } from '../gateway/ws/session-client.ts'
+import { SessionClient, type AnyServerFrame } from '../api/http/ws/session-client.ts'
 import type { StoredValue } from './read-all.ts'
 
 const SID = 'a'

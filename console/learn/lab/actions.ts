@@ -1,4 +1,4 @@
-import { VOTERS_MAX } from '../../../src/paxos/state.ts'
+import { VOTERS_MAX } from '../../../src/consensus/paxos/state.ts'
 
 /** Something that the reader does to the cluster. */
 export type Deed =

@@ -1,10 +1,10 @@
-import { DEFAULT_DETECTOR_TUNING, Detector } from '../../../src/detector/detector.ts'
-import type { Effect } from '../../../src/paxos/effects.ts'
-import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
-import { Paxos } from '../../../src/paxos/paxos.ts'
-import { Rules } from '../../../src/paxos/rules.ts'
-import { initialState, type Entry, type StateRecord } from '../../../src/paxos/state.ts'
-import { brokerId, slot, storeId, type Replica } from '../../../src/types/ids.ts'
+import { DEFAULT_DETECTOR_TUNING, Detector } from '../../../src/consensus/detector/detector.ts'
+import type { Effect } from '../../../src/consensus/paxos/effects.ts'
+import { DEFAULT_TUNING } from '../../../src/consensus/paxos/options.ts'
+import { Paxos } from '../../../src/consensus/paxos/paxos.ts'
+import { Rules } from '../../../src/consensus/paxos/rules.ts'
+import { initialState, type Entry, type StateRecord } from '../../../src/consensus/paxos/state.ts'
+import { brokerId, slot, storeId, type Replica } from '../../../src/base/ids.ts'
 import type { Situation } from './actions.ts'
 
 export type Persist = Extract<Effect, { kind: 'persist' }>

@@ -1,5 +1,5 @@
-import type { Effect } from '../../../src/paxos/effects.ts'
-import type { Entry } from '../../../src/paxos/state.ts'
+import type { Effect } from '../../../src/consensus/paxos/effects.ts'
+import type { Entry } from '../../../src/consensus/paxos/state.ts'
 
 /**
  * - `refused`: no leader took the record.
@@ -22,7 +22,7 @@ export function valueOf(entry: Entry): string {
   return String.fromCharCode(...entry.body)
 }
 
-/** Answers each record by the rules of src/partition/replica/proposals.ts. It never retries, and never times out. */
+/** Answers each record by the rules of src/replication/replica/proposals.ts. It never retries, and never times out. */
 export class Producer {
   /** Replaced on each change, so snapshots can share it. A request's index is its token. */
   requests: readonly Request[] = []

@@ -1,4 +1,4 @@
-import { formatBallot } from '../../../src/paxos/ballot.ts'
+import { formatBallot } from '../../../src/consensus/paxos/ballot.ts'
 import type { Broker } from './broker.ts'
 import type { Cluster } from './cluster.ts'
 import { valueOf, type Request } from './producer.ts'

@@ -1,5 +1,5 @@
-import { base64Of } from '../../../src/snippets/call.ts'
-import { escapeLineSeparators, onOneLine } from '../../../src/types/json-line.ts'
+import { base64Of } from '../../../src/api/http/snippets/call.ts'
+import { escapeLineSeparators, onOneLine } from '../../../src/base/json-line.ts'
 import { textOf } from '../values/bytes.ts'
 import { byPath } from '../values/columns.ts'
 import { fieldsOf, unquoted } from '../values/json.ts'

@@ -1,4 +1,4 @@
-import { suggestName } from '../../../src/types/did-you-mean.ts'
+import { suggestName } from '../../../src/base/did-you-mean.ts'
 import { termsOf, type Term } from './filter.ts'
 import { unquoted } from './json.ts'
 import { matches, valuesFor, type Searchable } from './match.ts'

@@ -1,6 +1,6 @@
-import { GROUP_SETTINGS } from '../../../src/types/group-settings.ts'
-import type { Setting } from '../../../src/types/settings.ts'
-import { TOPIC_SETTINGS } from '../../../src/types/topic-settings.ts'
+import { GROUP_SETTINGS } from '../../../src/services/groups/port/settings.ts'
+import type { Setting } from '../../../src/base/settings.ts'
+import { TOPIC_SETTINGS } from '../../../src/base/topic-settings.ts'
 import { amountText } from './units.ts'
 
 /** Topics and consumer groups have no setting name in common. */

@@ -1,6 +1,6 @@
-import type { BrokerId } from '../../types/ids.ts'
-import { SynodError } from '../../errors.ts'
-import { Partition } from '../../partition/log/partition.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import { SynodError } from '../../base/errors.ts'
+import { Partition } from '../../services/log/partition.ts'
 import type { Engine } from '../engine.ts'
 
 /** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */

@@ -1,15 +1,19 @@
-import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../types/ids.ts'
-import type { BrokerConfig } from '../../config.ts'
+import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../base/ids.ts'
+import type { BrokerConfig } from '../config/config.ts'
 import {
   ClusterBootstrap,
   spreadConfiguration,
   type FirstConfiguration,
-} from '../../controller/cluster-bootstrap.ts'
-import type { StoredGroup } from '../../partition/hosting/group-kind.ts'
-import { emptyGroup, loadGroup } from '../../partition/hosting/stored-group.ts'
-import { initialState, type StateRecord } from '../../paxos/state.ts'
-import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
-import type { ClusterBootstrap as BootstrapRequest, Hello, PeerAddress } from '../../transport/transport.ts'
+} from '../../services/metadata/cluster-bootstrap.ts'
+import type { StoredGroup } from '../../replication/hosting/group-kind.ts'
+import { emptyGroup, loadGroup } from '../../replication/hosting/stored-group.ts'
+import { initialState, type StateRecord } from '../../consensus/paxos/state.ts'
+import type { LogStore, RecoveredGroup } from '../../replication/storage/log-store.ts'
+import type {
+  ClusterBootstrap as BootstrapRequest,
+  Hello,
+  PeerAddress,
+} from '../../replication/transport/transport.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 
 export interface MembershipOptions {

@@ -1,7 +1,7 @@
-import type { BrokerId } from '../../types/ids.ts'
-import type { LinkView, PeerView } from '../../paxos/link-view.ts'
-import type { Configuration } from '../../paxos/state.ts'
-import { majority } from '../../types/majority.ts'
+import type { BrokerId } from '../../base/ids.ts'
+import type { LinkView, PeerView } from '../../consensus/paxos/link-view.ts'
+import type { Configuration } from '../../consensus/paxos/state.ts'
+import { majority } from '../../base/majority.ts'
 
 export interface MetadataReplica {
   readonly self: BrokerId

@@ -1,7 +1,7 @@
-import type { BrokerConfig } from '../../config.ts'
-import type { Metadata } from '../../controller/metadata/metadata.ts'
-import { isSameAddress, type PeerAddress, type PeerPlace } from '../../transport/transport.ts'
-import type { BrokerId, Replica } from '../../types/ids.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import { isSameAddress, type PeerAddress, type PeerPlace } from '../../replication/transport/transport.ts'
+import type { BrokerId, Replica } from '../../base/ids.ts'
 
 /** This broker's address for peers: its entry in the seeds, or else its listen address. */
 export function ownAddress(config: BrokerConfig, internalPort: number): PeerAddress {

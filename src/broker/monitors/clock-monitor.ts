@@ -1,10 +1,10 @@
-import type { ClusterTime } from '../../detector/cluster-time.ts'
-import { CLOCK_SETTLE_MS } from '../../detector/steady-clock.ts'
-import type { Conditions } from '../../observability/conditions.ts'
-import type { HostedGroup } from '../../partition/hosting/group-kind.ts'
-import { nextAppendTime } from '../../partition/records/time-steps.ts'
-import type { Timers } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
+import type { ClusterTime } from '../../consensus/detector/cluster-time.ts'
+import { CLOCK_SETTLE_MS } from '../../consensus/detector/steady-clock.ts'
+import type { Conditions } from '../../base/observability/conditions.ts'
+import type { HostedGroup } from '../../replication/hosting/group-kind.ts'
+import { nextAppendTime } from '../../services/log/records/time-steps.ts'
+import type { Timers } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 
 const INTERVAL_MS = 2_000
 /** How long `synod doctor` still reports a jump. */

@@ -1,5 +1,5 @@
-import { SYSTEM_CLOCK } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
+import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 import type { Composition } from '../composition.ts'
 
 const ASK_MS = 1_000

@@ -1,8 +1,8 @@
-import type { Conditions } from '../../observability/conditions.ts'
-import type { Registry } from '../../partition/hosting/registry.ts'
-import type { DamageReport, LogStore, RecoveredGroup } from '../../storage/log-store.ts'
-import type { Timers } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
+import type { Conditions } from '../../base/observability/conditions.ts'
+import type { Registry } from '../../replication/hosting/registry.ts'
+import type { DamageReport, LogStore, RecoveredGroup } from '../../replication/storage/log-store.ts'
+import type { Timers } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 
 /** At this rate, scrubbing 100 GiB takes four hours. */
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024

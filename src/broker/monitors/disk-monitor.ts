@@ -1,7 +1,7 @@
-import type { Conditions } from '../../observability/conditions.ts'
-import type { LogStore } from '../../storage/log-store.ts'
-import type { Clock } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
+import type { Conditions } from '../../base/observability/conditions.ts'
+import type { LogStore } from '../../replication/storage/log-store.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 
 const INTERVAL_MS = 2_000
 

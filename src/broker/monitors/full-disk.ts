@@ -1,5 +1,5 @@
-import type { Conditions } from '../../observability/conditions.ts'
-import { Ticker } from '../../time/ticker.ts'
+import type { Conditions } from '../../base/observability/conditions.ts'
+import { Ticker } from '../../base/time/ticker.ts'
 import { handOverAll, type HandOverParts } from '../membership/hand-over.ts'
 
 /** Transfers are repeated while the disk is full: this broker may be elected again, or a follower may catch up. */

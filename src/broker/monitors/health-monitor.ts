@@ -1,7 +1,7 @@
-import { PauseDetector } from '../../time/pause-detector.ts'
-import { Ticker } from '../../time/ticker.ts'
-import type { ConditionName } from '../../types/events/health.ts'
-import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../types/ids.ts'
+import { PauseDetector } from '../../base/time/pause-detector.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import type { ConditionName } from '../../base/observability/health.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
 import type { Engine } from '../engine.ts'
 import { takeCensus } from './partition-census.ts'
 

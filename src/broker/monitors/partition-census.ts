@@ -1,6 +1,6 @@
-import type { GroupId } from '../../types/ids.ts'
-import { inSyncNeeded, majority } from '../../types/majority.ts'
-import { replicationFactorOf } from '../../types/topic.ts'
+import type { GroupId } from '../../base/ids.ts'
+import { inSyncNeeded, majority } from '../../base/majority.ts'
+import { replicationFactorOf } from '../../base/topic.ts'
 import type { Engine } from '../engine.ts'
 
 /** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */

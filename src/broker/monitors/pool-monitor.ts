@@ -1,9 +1,9 @@
-import type { Pool } from '../../limits/pool.ts'
-import type { Conditions } from '../../observability/conditions.ts'
-import type { Metrics, Sample } from '../../observability/metrics.ts'
-import type { Timers } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
-import { ANONYMOUS_GROUP, type Holder } from '../../types/holder.ts'
+import type { Pool } from '../../base/pools/pool.ts'
+import type { Conditions } from '../../base/observability/conditions.ts'
+import type { Metrics, Sample } from '../../base/observability/metrics.ts'
+import type { Timers } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
 
 const CHECK_MS = 1_000
 /** A pool counts as full for this long after a loss, so that callers who take turns cannot flood the log. */

@@ -1,8 +1,8 @@
-import type { Metadata } from '../../controller/metadata/metadata.ts'
-import type { Clock } from '../../time/clock.ts'
-import { Ticker } from '../../time/ticker.ts'
-import type { Hello, PeerAddress } from '../../transport/transport.ts'
-import type { BrokerId } from '../../types/ids.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import type { Hello, PeerAddress } from '../../replication/transport/transport.ts'
+import type { BrokerId } from '../../base/ids.ts'
 import type { Engine } from '../engine.ts'
 
 const INTERVAL_MS = 1_000

@@ -1,5 +1,5 @@
-import { Metadata } from '../../controller/metadata/metadata.ts'
-import type { StoredGroup } from '../../partition/hosting/group-kind.ts'
+import { Metadata } from '../../services/metadata/machine/metadata.ts'
+import type { StoredGroup } from '../../replication/hosting/group-kind.ts'
 
 /** Replays the stored log, including entries that may not be chosen, up to its end or first damaged entry. */
 export function heldMetadata({ rows, applied, recovered }: StoredGroup): Metadata {

@@ -1,6 +1,6 @@
-import type { Metadata } from '../../controller/metadata/metadata.ts'
-import { votersOnRecord } from '../../controller/operations/operation-steps.ts'
-import { Rules, type LogExtent } from '../../paxos/rules.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import { votersOnRecord } from '../../services/metadata/operations/operation-steps.ts'
+import { Rules, type LogExtent } from '../../consensus/paxos/rules.ts'
 import {
   CONTROLLER_GROUP,
   sameReplica,
@@ -8,9 +8,9 @@ import {
   type GroupId,
   type Replica,
   type StoreId,
-} from '../../types/ids.ts'
-import { majority } from '../../types/majority.ts'
-import type { RecoveredCopy } from '../../types/operation.ts'
+} from '../../base/ids.ts'
+import { majority } from '../../base/majority.ts'
+import type { RecoveredCopy } from '../../services/metadata/port/operation.ts'
 
 /**
  * The new configuration skips this many numbers. That puts it above any that the lost voters may have started, and

@@ -1,8 +1,13 @@
-import type { BrokerConfig } from '../../config.ts'
-import type { Metadata } from '../../controller/metadata/metadata.ts'
-import { SynodError } from '../../errors.ts'
-import { PeerSilent, PeerUnreachable, type Hello, type PeerAddress } from '../../transport/transport.ts'
-import type { BrokerId, StoreId } from '../../types/ids.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import { SynodError } from '../../base/errors.ts'
+import {
+  PeerSilent,
+  PeerUnreachable,
+  type Hello,
+  type PeerAddress,
+} from '../../replication/transport/transport.ts'
+import type { BrokerId, StoreId } from '../../base/ids.ts'
 
 /** Asks the broker at this address for its identity. Errors: `PeerUnreachable` if it does not respond. */
 export type AskHello = (address: PeerAddress) => Promise<Hello>

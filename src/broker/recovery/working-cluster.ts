@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Hello, PeerAddress } from '../../transport/transport.ts'
+import type { Hello, PeerAddress } from '../../replication/transport/transport.ts'
 
 /** Long enough for brokers that were started together to elect a controller. */
 const WAIT_MS = 20_000

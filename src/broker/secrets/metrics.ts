@@ -1,4 +1,4 @@
-import type { Metrics, Sample } from '../../observability/metrics.ts'
+import type { Metrics, Sample } from '../../base/observability/metrics.ts'
 import { fingerprintOf, type BrokerSecrets } from './broker-secrets.ts'
 
 export function describeSecretMetrics({ labelled }: Metrics, secrets: BrokerSecrets): void {

@@ -1,8 +1,8 @@
-import { EXPIRY_WARNING_MS, type Certificates } from '../../listener/certificates.ts'
-import type { HandshakeOutcome, ListenerTls } from '../../listener/tls-front.ts'
-import type { Port } from '../../listener/tls-options.ts'
-import type { Logger } from '../../observability/logger.ts'
-import type { ClusterSecrets } from '../../types/cluster-secrets.ts'
+import { EXPIRY_WARNING_MS, type Certificates } from '../../base/listener/certificates.ts'
+import type { HandshakeOutcome, ListenerTls } from '../../base/listener/tls-front.ts'
+import type { Port } from '../../base/listener/tls-options.ts'
+import type { Logger } from '../../base/observability/logger.ts'
+import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
 import type { WatchedFiles } from './watched-files.ts'
 
 const WARNING_INTERVAL_MS = 86_400_000

@@ -1,6 +1,6 @@
-import { KEY_ID, KEY_PREFIX, KEYS_MAX } from '../../access/keys.ts'
-import { ANONYMOUS } from '../../access/principal.ts'
-import type { RuleOutcome } from '../../access/rule-outcomes.ts'
+import { KEY_ID, KEY_PREFIX, KEYS_MAX } from '../../services/access/keys.ts'
+import { ANONYMOUS } from '../../services/access/principal.ts'
+import type { RuleOutcome } from '../../services/access/rule-outcomes.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson, type CallOptions } from '../http.ts'
 

@@ -1,6 +1,6 @@
 import { InvalidArgumentError, Option } from 'commander'
-import { GRANT, GRANT_HINT } from '../../access/grants.ts'
-import type { Limits } from '../../access/principal.ts'
+import { GRANT, GRANT_HINT } from '../../services/access/grants.ts'
+import type { Limits } from '../../services/access/principal.ts'
 import { parseDuration, sizeOf } from '../commands/client-options.ts'
 
 const LIMIT_NAMES = Object.keys({

@@ -1,5 +1,5 @@
 import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
-import { parseCertificates, pemOf, trustAnchors } from '../../listener/trust-anchors.ts'
+import { parseCertificates, pemOf, trustAnchors } from '../../base/listener/trust-anchors.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { readNamedFile, variable } from './credentials.ts'
 

@@ -1,5 +1,5 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
-import { isLoopbackUrl } from '../../types/loopback.ts'
+import { isLoopbackUrl } from '../../base/loopback.ts'
 import { DEFAULT_URL } from '../http.ts'
 
 /** Where a consumer group can start. */

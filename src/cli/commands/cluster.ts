@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { RecoveryJson } from '../../types/operation.ts'
+import type { RecoveryJson } from '../../services/metadata/port/operation.ts'
 import { withAdminFlags, withAdminOptions } from '../access/admin-options.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson, type CallOptions } from '../http.ts'

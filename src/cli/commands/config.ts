@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { loadConfig, type ConfigSource, type LoadedConfig } from '../../config.ts'
-import { configFields, valueAt, type ConfigField } from '../../config/schema.ts'
+import { loadConfig, type ConfigSource, type LoadedConfig } from '../../broker/config/config.ts'
+import { configFields, valueAt, type ConfigField } from '../../broker/config/schema.ts'
 import { table, type Output } from '../output.ts'
 import { asCommandError } from '../start-failure.ts'
 import { addConfigFlags } from './serve.ts'

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../types/group-settings.ts'
+import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../services/groups/port/settings.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import {
   groupPath,

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander'
-import { loadConfig, type BrokerConfig, type ConfigInput } from '../../config.ts'
-import { configFields, type ConfigField } from '../../config/schema.ts'
-import { createLogger } from '../../observability/logger.ts'
+import { loadConfig, type BrokerConfig, type ConfigInput } from '../../broker/config/config.ts'
+import { configFields, type ConfigField } from '../../broker/config/schema.ts'
+import { createLogger } from '../../base/observability/logger.ts'
 import { paceGarbageCollection } from '../broker-process.ts'
 import { EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
@@ -98,7 +98,7 @@ async function run(
   // LevelDB has no setting for the mode of its files.
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
-  const { startBroker } = await import('../../index.ts')
+  const { startBroker } = await import('../../broker/index.ts')
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }

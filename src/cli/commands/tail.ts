@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { GroupMode } from '../../types/group-settings.ts'
+import type { GroupMode } from '../../services/groups/port/settings.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
 import { checkSameTopic, parseOffsets, streamRecords } from '../record-stream.ts'

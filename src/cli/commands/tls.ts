@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { parseCertificates } from '../../listener/trust-anchors.ts'
+import { parseCertificates } from '../../base/listener/trust-anchors.ts'
 import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { durationText, outColors, printable, table, type Output } from '../output.ts'
 import { viewOf, type CertificateView } from '../tls/describe.ts'

@@ -1,8 +1,8 @@
 import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
-import { loadConfig } from '../../config.ts'
-import { brokerId } from '../../types/ids.ts'
-import { recoveryJson } from '../../types/operation.ts'
+import { loadConfig } from '../../broker/config/config.ts'
+import { brokerId } from '../../base/ids.ts'
+import { recoveryJson } from '../../services/metadata/port/operation.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
 import { recoveryText } from '../recovery-text.ts'
@@ -26,7 +26,7 @@ export function addCommand(program: Command, output: Output): void {
 async function recover(options: Options, flags: ConfigFlags, output: Output): Promise<void> {
   const isDryRun = options.yesLoseData !== true
   // Imported late, so that other commands do not load the broker's code.
-  const { recoverUnsafely, SynodError } = await import('../../index.ts')
+  const { recoverUnsafely, SynodError } = await import('../../broker/index.ts')
   try {
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
     const by = `${userInfo().username}@${hostname()}`

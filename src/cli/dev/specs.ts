@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { isLoopback } from '../../types/loopback.ts'
+import { isLoopback } from '../../base/loopback.ts'
 import { brokerProcess } from '../broker-process.ts'
 import { localUrl } from '../http.ts'
 import type { DevClusterFile } from './cluster-file.ts'

@@ -1,4 +1,4 @@
-import { majority } from '../../types/majority.ts'
+import { majority } from '../../base/majority.ts'
 import { probeReadiness } from '../doctor/probe.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 

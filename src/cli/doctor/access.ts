@@ -1,6 +1,6 @@
-import { may } from '../../access/grants.ts'
-import { KEY_PREFIX, KEY_TEXT } from '../../access/keys.ts'
-import { ANONYMOUS, CLUSTER_SECRET } from '../../access/principal.ts'
+import { may } from '../../services/access/grants.ts'
+import { KEY_PREFIX, KEY_TEXT } from '../../services/access/keys.ts'
+import { ANONYMOUS, CLUSTER_SECRET } from '../../services/access/principal.ts'
 import type { CallerJson } from '../access/key-api.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 

@@ -1,4 +1,4 @@
-import { isLoopbackUrl } from '../../types/loopback.ts'
+import { isLoopbackUrl } from '../../base/loopback.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
 import { checkLinks, isSending } from './links.ts'
 import type { BrokerView, ClusterView } from './views.ts'

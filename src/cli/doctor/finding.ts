@@ -1,4 +1,4 @@
-import { CONDITIONS, type ConditionName } from '../../types/events/health.ts'
+import { CONDITIONS, type ConditionName } from '../../base/observability/health.ts'
 
 /** The result of one check, with advice unless the check passed. */
 export interface Finding {

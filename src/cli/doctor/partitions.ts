@@ -1,5 +1,5 @@
-import type { ConditionName } from '../../types/events/health.ts'
-import { inSyncNeeded } from '../../types/majority.ts'
+import type { ConditionName } from '../../base/observability/health.ts'
+import { inSyncNeeded } from '../../base/majority.ts'
 import type { PartitionJson } from '../topic-api.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'

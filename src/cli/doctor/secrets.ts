@@ -1,4 +1,4 @@
-import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../listener/certificates.ts'
+import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
 import { messageOf } from '../exit-codes.ts'
 import { durationText } from '../output.ts'
 import type { Report } from './views.ts'

@@ -3,8 +3,8 @@ import type {
   GroupStatus,
   GroupSummary,
   GroupTotals,
-} from '../../types/group-status.ts'
-import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
+} from '../../services/groups/port/status.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, NoResponseError } from '../http.ts'
 import { itemSources, memberSources } from '../json-members.ts'

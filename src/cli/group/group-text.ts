@@ -1,4 +1,4 @@
-import { GROUP_STATE_NAMES, GROUP_STATES } from '../../types/group-status.ts'
+import { GROUP_STATE_NAMES, GROUP_STATES } from '../../services/groups/port/status.ts'
 import { countText, durationText, outColors, printable, settingsText, table } from '../output.ts'
 import type { GroupInfoJson, GroupName, GroupStatusJson, GroupSummaryJson, SeekJson } from './group-api.ts'
 

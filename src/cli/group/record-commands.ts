@@ -5,7 +5,7 @@ import {
   type ErrorCount,
   type RecordAction,
   type RecordState,
-} from '../../types/group-status.ts'
+} from '../../services/groups/port/status.ts'
 import { recordText } from '../commands/record-text.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'

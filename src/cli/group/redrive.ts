@@ -1,5 +1,5 @@
 // Copies the dead letters of a group back to its topic. An ordered group on the dead-letter topic remembers how far that got.
-import { progressName, redriveCommand, unredrivenText } from '../../types/group-status.ts'
+import { progressName, redriveCommand, unredrivenText } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson, NoResponseError, ProblemError } from '../http.ts'
 import { itemSources, memberSources } from '../json-members.ts'

@@ -1,5 +1,5 @@
-import { hashPartition, type Partitioner } from '../../partitioner.ts'
-import { isFieldGiven } from '../../types/record.ts'
+import { hashPartition, type Partitioner } from '../../services/log/port/partitioner.ts'
+import { isFieldGiven } from '../../services/log/port/record.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { memberSources } from '../json-members.ts'
 

@@ -1,5 +1,5 @@
 import { keyBytesOf, type GroupBatch, type GroupRecord } from '../../../clients/typescript/src/client.ts'
-import { escapeLineSeparators, onOneLine } from '../../types/json-line.ts'
+import { escapeLineSeparators, onOneLine } from '../../base/json-line.ts'
 
 export interface CommandInput {
   readonly variables: Readonly<Record<string, string>>

@@ -6,8 +6,8 @@ import {
   type GroupBatch,
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
-import { GROUP_MODES } from '../../types/group-settings.ts'
-import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
+import { GROUP_MODES } from '../../services/groups/port/settings.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { credential, isDowngrade, variable } from '../access/credentials.ts'
 import { POSITIONS, type ClientOptions } from '../commands/client-options.ts'
 import { readCluster } from '../commands/cluster.ts'

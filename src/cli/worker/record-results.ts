@@ -1,5 +1,5 @@
 import type { GroupBatch, GroupRecord, LeaseLost } from '../../../clients/typescript/src/client.ts'
-import { jsonLine } from '../../types/json-line.ts'
+import { jsonLine } from '../../base/json-line.ts'
 import { idOf } from './command-input.ts'
 import { Answers, type Result } from './command-outcome.ts'
 

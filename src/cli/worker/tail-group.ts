@@ -1,4 +1,4 @@
-import { escapeLineSeparators } from '../../types/json-line.ts'
+import { escapeLineSeparators } from '../../base/json-line.ts'
 import { recordText } from '../commands/record-text.ts'
 import { codeOf } from '../exit-codes.ts'
 import { recordLine } from './command-input.ts'

@@ -1,5 +1,5 @@
 import { fstatSync, writeFileSync } from 'node:fs'
-import type { GroupConfig } from '../../types/group-settings.ts'
+import type { GroupConfig } from '../../services/groups/port/settings.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { durationText } from '../output.ts'
 import type { WorkerStop } from './worker-stop.ts'

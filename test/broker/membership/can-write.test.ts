@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { writeObstacle } from '../../../src/broker/membership/missing-quorum.ts'
-import { brokerId } from '../../../src/types/ids.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const obstacleAt = (cluster: TestCluster, id: number) =>

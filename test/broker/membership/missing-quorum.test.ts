@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { missingQuorumReason, type MetadataReplica } from '../../../src/broker/membership/missing-quorum.ts'
-import type { PeerView } from '../../../src/paxos/link-view.ts'
-import { brokerId, storeId, type BrokerId } from '../../../src/types/ids.ts'
+import type { PeerView } from '../../../src/consensus/paxos/link-view.ts'
+import { brokerId, storeId, type BrokerId } from '../../../src/base/ids.ts'
 
 const [ONE, TWO, THREE] = [brokerId(1), brokerId(2), brokerId(3)] as const
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ClockMonitor } from '../../../src/broker/monitors/clock-monitor.ts'
-import { ClusterTime } from '../../../src/detector/cluster-time.ts'
-import { brokerId } from '../../../src/types/ids.ts'
+import { ClusterTime } from '../../../src/consensus/detector/cluster-time.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 import { openConditions } from './open-conditions.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withTopic } from '../../partition/with-topic.ts'
+import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const FULL = { freeBytes: 10, full: true }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { takeCensus } from '../../../src/broker/monitors/partition-census.ts'
-import { brokerId } from '../../../src/types/ids.ts'
-import { withTopic } from '../../partition/with-topic.ts'
+import { brokerId } from '../../../src/base/ids.ts'
+import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 /** Waits for these log lines of a broker, and checks that no further one follows. */

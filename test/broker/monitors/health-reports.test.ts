@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PeerLost } from '../../../src/transport/transport.ts'
-import { brokerId } from '../../../src/types/ids.ts'
-import { withTopic } from '../../partition/with-topic.ts'
+import { PeerLost } from '../../../src/replication/transport/transport.ts'
+import { brokerId } from '../../../src/base/ids.ts'
+import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 /** For each broker, as broker 1 gathers it: the brokers that it does not hear, and its failed probes. */

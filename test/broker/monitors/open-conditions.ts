@@ -1,4 +1,4 @@
-import { Conditions } from '../../../src/observability/conditions.ts'
+import { Conditions } from '../../../src/base/observability/conditions.ts'
 import type { VirtualClock } from '../../support/virtual-clock.ts'
 
 /** Conditions that keep the lines with which they begin. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { monitorPools } from '../../../src/broker/monitors/pool-monitor.ts'
-import { Pool } from '../../../src/limits/pool.ts'
-import { createMetrics } from '../../../src/observability/metrics.ts'
-import { strangerAt } from '../../../src/types/holder.ts'
+import { Pool } from '../../../src/base/pools/pool.ts'
+import { createMetrics } from '../../../src/base/observability/metrics.ts'
+import { strangerAt } from '../../../src/base/pools/holder.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 import { openConditions } from './open-conditions.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { GROUP_MODES } from '../../../src/types/group-settings.ts'
-import { all, groupScene, valuesOf } from '../../consumer-groups/service/scene.ts'
+import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
+import { all, groupScene, valuesOf } from '../../services/groups/service/scene.ts'
 import { continueAlone } from './continue-alone.ts'
 
 for (const mode of GROUP_MODES) {

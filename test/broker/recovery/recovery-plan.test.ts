@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bestCopy, type Copy } from '../../../src/broker/recovery/recovery-plan.ts'
-import { brokerId } from '../../../src/types/ids.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 
 /** `chains` are the chain values from `commit` on. */
 function copy(broker: number, round: number, commit: number, chains: readonly number[] | undefined): Copy {

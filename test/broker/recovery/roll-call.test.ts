@@ -2,11 +2,15 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { fixedSecrets } from '../../../src/types/cluster-secrets.ts'
+import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
 import { respondingBrokers } from '../../../src/broker/recovery/roll-call.ts'
-import { askHello } from '../../../src/transport/bootstrap-endpoints.ts'
-import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/transport/transport.ts'
-import { brokerId } from '../../../src/types/ids.ts'
+import { askHello } from '../../../src/replication/transport/bootstrap-endpoints.ts'
+import {
+  PeerUnreachable,
+  type Hello,
+  type PeerAddress,
+} from '../../../src/replication/transport/transport.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 
 const at = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const noPause = () => Promise.resolve()

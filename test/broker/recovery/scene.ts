@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { brokerId } from '../../../src/types/ids.ts'
-import type { Operation } from '../../../src/types/operation.ts'
-import type { Topic } from '../../../src/types/topic.ts'
+import { brokerId } from '../../../src/base/ids.ts'
+import type { Operation } from '../../../src/services/metadata/port/operation.ts'
+import type { Topic } from '../../../src/base/topic.ts'
 import type { TestCluster } from '../../support/cluster.ts'
 
 export const ids = (...numbers: number[]) => numbers.map(brokerId)

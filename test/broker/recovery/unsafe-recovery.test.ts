@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId } from '../../../src/types/ids.ts'
-import type { Topic } from '../../../src/types/topic.ts'
+import { brokerId } from '../../../src/base/ids.ts'
+import type { Topic } from '../../../src/base/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { hasReplicas, ids, metadataOf, topicOn } from './scene.ts'
 

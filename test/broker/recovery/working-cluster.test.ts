@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { findWorkingCluster } from '../../../src/broker/recovery/working-cluster.ts'
-import { brokerId } from '../../../src/types/ids.ts'
+import { brokerId } from '../../../src/base/ids.ts'
 
 function find(clusterId: string, hasController: boolean): Promise<boolean> {
   const askHello = async () => ({

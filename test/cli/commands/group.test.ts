@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import * as command from '../../../src/cli/commands/group.ts'
 import * as topicCommand from '../../../src/cli/commands/topic.ts'
-import { PARKING_QUEUE, startGroupBroker } from '../../gateway/groups/group-broker.ts'
+import { PARKING_QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'
 import { runCommand } from '../run-command.ts'
 

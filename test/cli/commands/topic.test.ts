@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { CommanderError } from 'commander'
 import * as topic from '../../../src/cli/commands/topic.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../../src/base/topic-settings.ts'
 import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 

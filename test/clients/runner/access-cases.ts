@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { generateKey } from '../../../src/access/keys.ts'
+import { generateKey } from '../../../src/services/access/keys.ts'
 import { within } from '../../support/eventually.ts'
 import { bothPorts, launchTlsCluster } from '../../support/tls/tls-cluster.ts'
 import { AccessScene } from './access-scene.ts'

@@ -1,4 +1,4 @@
-import { GROUP_MODES, type GroupMode } from '../../../src/types/group-settings.ts'
+import { GROUP_MODES, type GroupMode } from '../../../src/services/groups/port/settings.ts'
 import type { CaseResult } from './cases.ts'
 import type { ConformanceCluster } from './conformance-cluster.ts'
 import * as failures from './group-failure-cases.ts'

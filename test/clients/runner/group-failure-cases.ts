@@ -1,7 +1,7 @@
 /** The group cases about leases, and about workers and brokers that fail. */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
-import { GROUP_MODES } from '../../../src/types/group-settings.ts'
+import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { within } from '../../support/eventually.ts'
 import type { ConformanceCluster } from './conformance-cluster.ts'
 import { SHORT_LEASE_MS, type GroupCase, type GroupScene } from './group-scene.ts'

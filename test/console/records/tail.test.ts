@@ -9,7 +9,7 @@ import type { RecordRow, Snapshot, TailQuery, TailView } from '../../../console/
 import { Subscriptions } from '../../../console/records/tail/subscriptions.ts'
 import { Tail } from '../../../console/records/tail/tail.ts'
 import type { Frame, Stream } from '../../../console/worker/protocol.ts'
-import { ask } from '../../browser/support/sample-data.ts'
+import { ask } from '../../system/browser/support/sample-data.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { GROUP_LIMITS } from '../../../src/types/group-settings.ts'
-import { QUEUE, startGroupBroker } from '../../gateway/groups/group-broker.ts'
+import { GROUP_LIMITS } from '../../../src/services/groups/port/settings.ts'
+import { QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { call } from '../api.ts'
 
 test('a flood of group names stops at the limit of its topic, and disturbs no other group', async (t) => {

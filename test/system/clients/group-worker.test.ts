@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { createSynodClient, type Receipt } from '../../../clients/typescript/src/client.ts'
-import { GROUP_MODES } from '../../../src/types/group-settings.ts'
+import { GROUP_MODES } from '../../../src/services/groups/port/settings.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { request, type IncomingMessage } from 'node:http'
 import { test } from 'node:test'
-import { onLines, type IngestLine } from '../../gateway/support/open-ingest.ts'
+import { onLines, type IngestLine } from '../../api/http/support/open-ingest.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import {busiestLeader, createTopic} from '../api.ts'

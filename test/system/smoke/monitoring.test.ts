@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { CONDITION_NAMES } from '../../../src/types/events/health.ts'
+import { CONDITION_NAMES } from '../../../src/base/observability/health.ts'
 import { runSynod } from '../../cli/run-synod.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
-import { alertRules, dashboardQueries } from '../../observability/monitoring-files.ts'
+import { alertRules, dashboardQueries } from '../../base/observability/monitoring-files.ts'
 import { call, createTopic, json } from '../api.ts'
 
 const WAIT_MS = 30_000

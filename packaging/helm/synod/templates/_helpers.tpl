@@ -62,7 +62,7 @@ projected:
 {{ divf (mulf (trimSuffix $unit $text) (get $units $unit)) 1048576 | int64 }}
 {{- end }}
 
-{{/* The largest budget that fits the pod's limit, by the rule of src/config/memory.ts. Fails if the settings ask for more. */}}
+{{/* The largest budget that fits the pod's limit, by the rule of src/broker/config/memory.ts. Fails if the settings ask for more. */}}
 {{- define "synod.memory" -}}
 {{- with dig "limits" "memory" "" (.Values.resources | default dict) }}
 {{- $budget := div (mul (include "synod.mebibytes" .) 4) 5 }}

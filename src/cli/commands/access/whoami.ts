@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { ANONYMOUS, CLUSTER_SECRET } from '../../../access/principal.ts'
+import { ANONYMOUS, CLUSTER_SECRET } from '../../../services/access/principal.ts'
 import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
 import { whoAmI, type CallerJson } from '../../access/key-api.ts'
 import { fieldsText, limitsText, rightsFields } from '../../access/key-text.ts'

@@ -1,0 +1,225 @@
+import { z } from '@hono/zod-openapi'
+
+import { GRANTS_MAX } from '../../../services/access/grants.ts'
+import {
+  ALGORITHMS,
+  AUDIENCES_MAX,
+  BLOCKED_MAX,
+  ISSUER_NAME,
+  RULES_MAX,
+  type Issuer,
+  type IssuerSpec,
+  type JwtIssuerSpec,
+  type PublicJwk,
+} from '../../../services/access/issuers.ts'
+import { flawOf } from '../../../services/access/rule-check.ts'
+import { RULE_GRANT } from '../../../services/access/rules.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { bounded, count, time } from '../api/schemas.ts'
+import { parseTimestamp, timeText } from '../records/timestamp.ts'
+import { limitsSchema } from './schemas.ts'
+
+const text = (max: number, description: string) => bounded(z.string().min(1).max(max)).describe(description)
+const RULE_GRANT_HINT =
+  'expected a grant such as admin, read:orders-* or read:inbox.{sub}.*, where {sub} follows a dot and precedes a dot or the end'
+const ruleGrants = (description: string) =>
+  bounded(z.array(z.string().regex(RULE_GRANT, RULE_GRANT_HINT)).max(GRANTS_MAX))
+    .optional()
+    .describe(description)
+
+const TEXT_LENGTH_MAX = 512
+const PARAMETERS_LENGTH_MAX = 1_024
+/** The console sets these itself. A secret would be published with the page. */
+const OWN_PARAMETER =
+  /^(?:client_(?:id|secret)|code_challenge(?:_method)?|redirect_uri|response_(?:type|mode)|scope|state)$/
+
+export const issuerName = z
+  .string()
+  .regex(ISSUER_NAME)
+  .openapi({ description: 'Your name for the issuer.', example: 'backend' })
+
+// `value` and `audience` can have several types. Generated clients cannot handle `oneOf`, so `specOf` checks them.
+const ruleSchema = z
+  .strictObject({
+    claim: text(
+      256,
+      'The name of a claim, or a JSON pointer. Certificates have the claims `cn`, `uri` and `dns`.',
+    ),
+    value: z
+      .unknown()
+      .optional()
+      .describe('The exact text, number or boolean, or a prefix followed by `*`. Default: any value.'),
+    grants: ruleGrants('What a matching caller may do. `{sub}` stands for its subject.'),
+    within: ruleGrants('The claim lists grants, and each counts if these cover it.'),
+    limits: limitsSchema.optional(),
+  })
+  .openapi('IssuerRule')
+
+const loginSchema = z
+  .strictObject({
+    clientId: text(256, 'The id of a public client, which has no secret.'),
+    scope: text(1_024, 'The scopes to ask for, separated by spaces. Default: `openid`.').optional(),
+    parameters: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('Further parameters of the authorization request, such as `audience` or `resource`.'),
+    useIdToken: z.boolean().optional().describe('Logs in with the ID token instead of the access token.'),
+    authorizationUrl: text(2_048, 'Default: from OpenID discovery at `issuer`.').optional(),
+    tokenUrl: text(2_048, 'Default: from OpenID discovery at `issuer`.').optional(),
+  })
+  .openapi('IssuerLogin', {
+    description:
+      'Lets the console log in at the issuer, with the redirect URI `/console/login/{issuer}`. Anyone can read these settings.',
+  })
+
+const jwtShape = {
+  issuer: text(512, 'The `iss` claim of its JWTs. Required for `jwt`.').optional(),
+  audience: z
+    .unknown()
+    .optional()
+    .describe('A text, or a list of texts. The `aud` claim must contain one of them. Required for `jwt`.'),
+  audienceClaim: text(256, 'The claim to use instead of `aud`.').optional(),
+  subjectClaim: text(256, 'The claim that names the caller. Default: `sub`.').optional(),
+  algorithms: bounded(z.array(z.enum(ALGORITHMS).openapi('JwtAlgorithm')).min(1).max(ALGORITHMS.length))
+    .optional()
+    .describe('The accepted algorithms. Default: all.'),
+  jwks: z
+    .strictObject({ keys: z.array(z.record(z.string(), z.unknown())).describe('JSON Web Keys (RFC 7517).') })
+    .openapi('JsonWebKeySet', { description: 'The public keys. Brokers then fetch nothing.' })
+    .optional(),
+  jwksUrl: text(2_048, 'Where to fetch the keys. Default: OpenID discovery at `issuer`.').optional(),
+  ca: text(16_384, 'The certificate of a private CA for fetching the keys, in PEM.').optional(),
+  login: loginSchema.optional(),
+}
+
+export const issuerSpecSchema = z
+  .strictObject({
+    kind: z
+      .enum(['jwt', 'certificate'])
+      .openapi('IssuerKind', { description: 'Whether callers show JWTs or client certificates.' }),
+    ...jwtShape,
+    rules: bounded(z.array(ruleSchema).max(RULES_MAX)).describe('All matching rules add their grants.'),
+    blocked: bounded(z.array(text(255, 'A subject.')).max(BLOCKED_MAX))
+      .optional()
+      .describe('Subjects whose credentials are rejected.'),
+    issuedAfter: time('Credentials that were issued earlier are rejected.').optional(),
+  })
+  .openapi('IssuerSpec')
+
+const keyStatusSchema = z
+  .object({
+    count: count('The keys that the broker can use.'),
+    fetchedAt: time('When it last fetched them.').optional(),
+    problem: z.string().optional().describe('Why the last fetch failed.'),
+  })
+  .openapi('IssuerKeyStatus', { description: 'The issuer’s keys at the responding broker.' })
+
+export const issuerShape = { name: issuerName, ...issuerSpecSchema.shape }
+export const issuerSchema = z
+  .object({ ...issuerShape, keyStatus: keyStatusSchema.optional() })
+  .openapi('Issuer')
+
+type IssuerJson = z.output<typeof issuerSpecSchema>
+
+/** Checks what depends on several fields. Errors: 'invalid-field'. */
+export function specOf(given: IssuerJson): IssuerSpec {
+  const spec = uncheckedSpecOf(given)
+  for (const [index, rule] of spec.rules.entries()) {
+    const [what, hint] = flawOf(rule, spec) ?? []
+    if (hint !== undefined) throw invalid(`'rules.${index}' ${what}.`, hint)
+  }
+  if (spec.kind === 'jwt') checkLogin(spec)
+  return spec
+}
+
+function uncheckedSpecOf({ kind, rules, blocked = [], issuedAfter, ...trust }: IssuerJson): IssuerSpec {
+  const policy = {
+    rules: rules.map((rule, index) => ({ ...rule, value: valueOf(rule.value, index) })),
+    blocked,
+    issuedAfterMs: issuedAfter === undefined ? undefined : timeOf(issuedAfter),
+  }
+  if (kind === 'certificate') {
+    const [stray] = Object.keys(trust)
+    if (stray === undefined) return { kind, ...policy }
+    throw invalid(`'${stray}' is only for JWTs.`, 'The setting public.tls.clientCaFile names the client CAs.')
+  }
+  const {
+    issuer,
+    audience,
+    algorithms = ALGORITHMS,
+    jwks,
+    jwksUrl,
+    ca,
+    audienceClaim,
+    subjectClaim,
+    login,
+  } = trust
+  if (issuer === undefined) throw invalid("'issuer' is missing.", 'Set it to the `iss` claim of the JWTs.')
+  if (audience === undefined || audience === null)
+    throw invalid("'audience' is missing.", 'Without it, JWTs for any other service would be accepted here.')
+  if (jwks !== undefined && (jwksUrl ?? ca) !== undefined)
+    throw invalid("'jwks' excludes 'jwksUrl' and 'ca'.", 'Give either the keys, or the way to fetch them.')
+  // The service checks the keys before it stores them.
+  const given = jwks && { keys: jwks.keys as PublicJwk[] }
+  const reading = { audience: audienceOf(audience), audienceClaim, subjectClaim }
+  return { kind, issuer, ...reading, algorithms, jwks: given, jwksUrl, ca, login, ...policy }
+}
+
+function audienceOf(given: unknown): string | string[] {
+  if (isText(given)) return given
+  if (Array.isArray(given) && given.length > 0 && given.length <= AUDIENCES_MAX && given.every(isText))
+    return given
+  throw invalid(
+    `'audience' is not a text, or a list of 1 to ${AUDIENCES_MAX} texts.`,
+    `Each has 1 to ${TEXT_LENGTH_MAX} characters. Put a numeric id in quotes.`,
+  )
+}
+
+function valueOf(given: unknown, index: number): string | undefined {
+  if (given === undefined || given === null) return undefined
+  if (isText(given) || typeof given === 'boolean' || Number.isSafeInteger(given)) return `${given as string}`
+  throw invalid(
+    `'rules.${index}.value' is not a text of 1 to ${TEXT_LENGTH_MAX} characters, a boolean or a small integer.`,
+    'Put a long numeric id in quotes, because it would be rounded. For several values, write several rules.',
+  )
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === 'string' && value.length > 0 && value.length <= TEXT_LENGTH_MAX
+}
+
+function checkLogin({ login, audience, audienceClaim }: JwtIssuerSpec): void {
+  if (login === undefined) return
+  const { clientId, useIdToken, parameters = {} } = login
+  const own = Object.keys(parameters).find((name) => OWN_PARAMETER.test(name))
+  if (own !== undefined)
+    throw invalid(
+      `'login.parameters' cannot set '${own}'.`,
+      'Use `login.clientId` and `login.scope`. The console is a public client without a secret.',
+    )
+  if (JSON.stringify(parameters).length > PARAMETERS_LENGTH_MAX)
+    throw invalid(`'login.parameters' has more than ${PARAMETERS_LENGTH_MAX} characters.`, 'Remove some.')
+  if (useIdToken === true && audienceClaim === undefined && ![audience].flat().includes(clientId))
+    throw invalid(
+      "'login.useIdToken' cannot work: an ID token is meant for its client.",
+      `Add '${clientId}' to \`audience\`.`,
+    )
+}
+
+export function issuerJson({ name, version: _version, rules, blocked, issuedAfterMs, ...trust }: Issuer) {
+  const issuedAfter = issuedAfterMs === undefined ? undefined : timeText(issuedAfterMs)
+  return { name, ...trust, rules, blocked, issuedAfter } as IssuerJson & { name: string }
+}
+
+function timeOf(given: string): number {
+  const ms = parseTimestamp(given)
+  if (ms !== undefined) return ms
+  throw invalid(
+    `'issuedAfter' is not a time from 1970 to 9999: '${given.slice(0, 80)}'.`,
+    'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
+  )
+}
+
+function invalid(detail: string, hint: string): SynodError {
+  return new SynodError('invalid-field', detail, { hint })
+}

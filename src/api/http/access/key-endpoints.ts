@@ -1,0 +1,232 @@
+import { z } from '@hono/zod-openapi'
+
+import { KEY_ID, type Key } from '../../../services/access/keys.ts'
+import type { Propagated } from '../../../services/access/port.ts'
+import { ANONYMOUS, authorOf, KEY_NAME } from '../../../services/access/principal.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
+import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
+import { listSchema, time } from '../api/schemas.ts'
+import { parseTimestamp, timeText } from '../records/timestamp.ts'
+import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from './schemas.ts'
+
+const keyId = z.string().regex(KEY_ID).openapi({
+  description: 'The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.',
+  example: 'KijqdREQEUr1',
+})
+const keyParams = z.object({ key: keyId })
+const name = z.string().regex(KEY_NAME).describe('A label for people. It need not be unique.')
+const grants = grantsSchema('What the key allows.')
+
+const keySchema = z
+  .object({
+    id: keyId,
+    name,
+    grants,
+    limits: limitsSchema,
+    createdAt: time('When the key was created.').optional(),
+    expiresAt: time('When the key expires.').optional(),
+  })
+  .openapi('Key')
+const usedKeySchema = z
+  .object({
+    ...keySchema.shape,
+    lastUsedAt: time(
+      'When the key or one of its tokens was last used, to within a second. Brokers forget it when they restart.',
+    ).optional(),
+  })
+  .openapi('KeyDetails')
+const changedKeySchema = z.object({ ...keySchema.shape, brokersBehind }).openapi('ChangedKey')
+const createdKeySchema = z
+  .object({ ...changedKeySchema.shape, key: z.string().describe('The secret. It is shown only this once.') })
+  .openapi('CreatedKey')
+
+const keySpecSchema = z
+  .strictObject({
+    name,
+    grants,
+    limits: limitsSchema.optional(),
+    expiresAt: time('When the key expires. Default: never.').optional(),
+  })
+  .openapi('KeySpec')
+const keyChangeSchema = z
+  .strictObject({
+    name: name.optional(),
+    grants: grantsSchema('Replaces all grants.').optional(),
+    limits: limitsChangeSchema.optional(),
+    expiresAt: time('When the key expires. `null` means never.').nullable().optional(),
+  })
+  .openapi('KeyChange')
+
+const { etagHeaders, ifMatch } = conditionalHeaders('key')
+const CHANGE_CODES = ['invalid-config', 'upgrade-unfinished', ...UNREACHABLE] as const
+const KEY_SPEC = { name: 'shop', grants: ['produce:orders', 'read:stock-*'] }
+const KEY_CHANGE = { grants: ['produce:orders'] }
+
+export const KEY_ENDPOINTS: readonly Endpoint[] = [
+  honoEndpoint({
+    route: {
+      method: 'post',
+      path: '/v1/keys',
+      operationId: 'createKey',
+      tags: ['access'],
+      access: 'admin',
+      summary: 'Create a key',
+      description:
+        'Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret.',
+      request: { body: { content: json(keySpecSchema, KEY_SPEC), required: true } },
+      responses: {
+        201: jsonResponse('Created.', createdKeySchema, etagHeaders),
+        ...problems(...INVALID_BODY, ...CHANGE_CODES),
+      },
+    },
+    handle: async (c) => {
+      const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
+      const expiresAtMs = expiresAt === undefined ? undefined : expiryOf(expiresAt)
+      const created = await c.env.ports.access.createKey(
+        { ...spec, limits, expiresAtMs },
+        authorOf(c.env.principal),
+      )
+      c.env.changes?.set('keyId', created.value.id)
+      c.header('ETag', etagOf(created.value))
+      return c.json({ key: created.text, ...changedKeyJson(created) }, 201)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/keys',
+      operationId: 'listKeys',
+      tags: ['access'],
+      access: 'admin',
+      summary: 'List the keys, without their secrets',
+      description: 'The entry `anonymous` comes first. The keys follow, sorted by id.',
+      request: { query: pageQuery },
+      responses: {
+        200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('KeyList')),
+        ...problems('invalid-cursor'),
+      },
+    },
+    handle: (c) => {
+      const { limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
+      const after = pageToken === undefined ? undefined : decodePageToken(pageToken, KEY_ID)
+      const isNext = ({ id }: Key) =>
+        after === undefined || (id !== ANONYMOUS && (after === ANONYMOUS || id > after))
+      const found = c.env.ports.access.keys().filter(isNext)
+      const nextPageToken = pageTokenAfter(found, limit, ({ id }) => id)
+      return c.json({ items: found.slice(0, limit).map(keyJson), nextPageToken }, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/keys/{key}',
+      operationId: 'getKey',
+      tags: ['access'],
+      access: 'admin',
+      summary: 'Show a key, without its secret',
+      description:
+        '`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker.',
+      request: { params: keyParams },
+      responses: { 200: jsonResponse('The key.', usedKeySchema, etagHeaders), ...problems('not-found') },
+    },
+    handle: async (c) => {
+      const { key: id } = c.req.valid('param')
+      const key = c.env.ports.access.key(id)
+      if (key === undefined)
+        throw new SynodError('not-found', `There is no key ${id}.`, {
+          hint: 'List the keys with GET /v1/keys.',
+        })
+      c.header('ETag', etagOf(key))
+      const usedAtMs = await c.env.ports.access.lastUsedAtMs(id)
+      return c.json(
+        { ...keyJson(key), lastUsedAt: usedAtMs === undefined ? undefined : timeText(usedAtMs) },
+        200,
+      )
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'patch',
+      path: '/v1/keys/{key}',
+      operationId: 'alterKey',
+      tags: ['access'],
+      access: 'admin',
+      summary: 'Change the grants, limits, name or expiry of a key',
+      description:
+        'A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open ' +
+        'connections. Give `anonymous` read or produce grants to make topics public.',
+      request: {
+        params: keyParams,
+        headers: ifMatch,
+        body: {
+          content: { 'application/merge-patch+json': { schema: keyChangeSchema, example: KEY_CHANGE } },
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse('Changed.', changedKeySchema, etagHeaders),
+        ...problems('not-found', 'etag-mismatch', ...INVALID_BODY, ...CHANGE_CODES),
+      },
+    },
+    handle: async (c) => {
+      const { key: id } = c.req.valid('param')
+      const { expiresAt, ...change } = c.req.valid('json')
+      const expiresAtMs = typeof expiresAt === 'string' ? expiryOf(expiresAt) : expiresAt
+      const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
+      const by = authorOf(c.env.principal)
+      const altered = await c.env.ports.access.alterKey(id, { ...change, expiresAtMs }, ifRevision, by)
+      c.header('ETag', etagOf(altered.value))
+      return c.json(changedKeyJson(altered), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'delete',
+      path: '/v1/keys/{key}',
+      operationId: 'revokeKey',
+      tags: ['access'],
+      access: 'admin',
+      summary: 'Revoke a key and its tokens',
+      description:
+        'Responds when all live brokers reject the key and have ended its open connections. This cannot be undone.',
+      request: { params: keyParams, headers: ifMatch },
+      responses: {
+        200: jsonResponse('Revoked.', changedKeySchema),
+        ...problems('not-found', 'etag-mismatch', ...CHANGE_CODES),
+      },
+    },
+    handle: async (c) => {
+      const { key: id } = c.req.valid('param')
+      const ifRevision = requiredRevision('key', id, c.req.header('if-match'))
+      const revoked = await c.env.ports.access.revokeKey(id, ifRevision, authorOf(c.env.principal))
+      c.env.changes?.set('name', revoked.value.name).set('brokersBehind', revoked.brokersBehind)
+      return c.json(changedKeyJson(revoked), 200)
+    },
+  }),
+]
+
+function keyJson({ id, name, grants, limits, createdAtMs, expiresAtMs }: Key) {
+  const createdAt = id === ANONYMOUS ? undefined : timeText(createdAtMs)
+  const expiresAt = expiresAtMs === undefined ? undefined : timeText(expiresAtMs)
+  return { id, name, grants: [...grants], limits, createdAt, expiresAt }
+}
+
+function changedKeyJson({ value, brokersBehind }: Propagated<Key>) {
+  return { ...keyJson(value), brokersBehind: brokersBehind.map(String) }
+}
+
+function expiryOf(text: string): number {
+  const expiresAtMs = parseTimestamp(text)
+  if (expiresAtMs !== undefined) return expiresAtMs
+  throw new SynodError(
+    'invalid-field',
+    `'expiresAt' is not a time from 1970 to 9999: '${text.slice(0, 80)}'.`,
+    {
+      hint: 'Use RFC 3339, such as 2030-01-31T12:00:00Z.',
+    },
+  )
+}

@@ -1,0 +1,146 @@
+import { z } from '@hono/zod-openapi'
+
+import { patternsOf } from '../../../services/access/grants.ts'
+import { permits } from '../../../services/access/requirements.ts'
+import type { TopicStats } from '../../../services/insight/port/statistics.ts'
+import { TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
+import { booleanParameter } from '../api/parameters.ts'
+import { jsonResponse, problems } from '../api/responses.ts'
+import { topicListSchema } from '../api/statistics-schemas.ts'
+import type { RequestContext } from '../server/context.ts'
+import { rateJson, topicSummaryJson } from './to-json.ts'
+
+/** The value by which each order sorts, largest first. Topics with equal values are sorted by name. */
+const ORDERS = {
+  name: () => 0,
+  activity: (stats: TopicStats) => stats.recentRecords,
+  records: (stats: TopicStats) => stats.records,
+  size: (stats: TopicStats) => stats.sizeBytes,
+}
+type Order = keyof typeof ORDERS
+
+/** A position in a sorted list. Its page token is `value name`, or only the name in the order by name. */
+interface Position {
+  readonly value: number
+  readonly name: string
+}
+const VALUE_AND_NAME = new RegExp(String.raw`^\d{1,16} ${TOPIC_NAME.source.slice(1)}`)
+
+const topicListQuery = listQuery.extend({
+  search: z.string().max(249).optional().describe('List only names that contain this text, in any case.'),
+  sort: z
+    .enum(Object.keys(ORDERS) as [Order, ...Order[]])
+    .optional()
+    .openapi({
+      description:
+        '`activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values ' +
+        'change, so a topic can appear on two pages or on none.',
+      default: 'name',
+    }),
+  stats: booleanParameter('`true` adds `stats` to each topic, and `totals` to the page.', 'false'),
+})
+
+export const LIST_TOPICS_ENDPOINT = honoEndpoint({
+  route: {
+    method: 'get',
+    path: '/v1/topics',
+    operationId: 'listTopics',
+    tags: ['topics'],
+    access: 'credentials',
+    summary: 'List topics',
+    description:
+      'Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to ' +
+      '5 seconds old in a cluster with thousands of partitions.',
+    request: { query: topicListQuery },
+    responses: {
+      200: jsonResponse('A page of topics.', topicListSchema),
+      ...problems('invalid-cursor'),
+    },
+  },
+  handle: async (c) => {
+    const query = c.req.valid('query')
+    const { prefix = '', search = '', sort = 'name', limit = LIST_LIMIT.default, pageToken } = query
+    const after = pageToken === undefined ? undefined : decodePosition(pageToken, sort)
+    if (query.stats !== 'true' && sort === 'name') {
+      const range = { prefix, after: after?.name ?? '', limit: search === '' ? limit + 1 : Infinity }
+      const found = matching(visibleTopics(c.env, range), search)
+      const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
+      return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
+    }
+    const all = await sortedTopics(c.env, matching(visibleTopics(c.env, { prefix }), search), sort)
+    const found = after === undefined ? all : all.filter((position) => compare(after, position) < 0)
+    const items = found.slice(0, limit).map(({ topic, stats }) => ({
+      ...topicSummaryJson(topic),
+      stats: query.stats === 'true' ? statsJson(stats) : undefined,
+    }))
+    const nextPageToken = pageTokenAfter(found, limit, ({ value, name }) =>
+      sort === 'name' ? name : `${value} ${name}`,
+    )
+    const totals = query.stats === 'true' ? totalsJson(all.map(({ stats }) => stats)) : undefined
+    return c.json({ items, nextPageToken, totals }, 200)
+  },
+})
+
+/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
+export function visibleTopics(
+  { ports, principal }: RequestContext,
+  range: Partial<TopicQuery> = {},
+): readonly Topic[] {
+  const query = { prefix: '', after: '', limit: Infinity, ...range }
+  if (permits(principal.grants, 'observe')) return ports.topics.list(query)
+  const found = patternsOf(principal.grants, ['read', 'produce', 'manage']).flatMap((pattern) => {
+    const stem = pattern.replace('*', '')
+    const prefix = stem.startsWith(query.prefix) ? stem : query.prefix
+    if (!prefix.startsWith(stem)) return []
+    if (stem !== pattern) return ports.topics.list({ ...query, prefix })
+    return ports.topics.list({ ...query, prefix, limit: 1 }).filter(({ name }) => name === pattern)
+  })
+  return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
+}
+
+export async function sortedTopics(
+  { ports, queues, meter }: RequestContext,
+  topics: readonly Topic[],
+  order: Order,
+) {
+  const all = await queues.statistics.run(meter.holder, () => ports.statistics.topics(topics))
+  const entries = topics.map((topic, index) => {
+    const stats = all[index]!
+    return { topic, stats, name: topic.name, value: ORDERS[order](stats) }
+  })
+  return entries.sort(compare)
+}
+
+function matching(topics: readonly Topic[], search: string): readonly Topic[] {
+  const text = search.toLowerCase()
+  return text === '' ? topics : topics.filter(({ name }) => name.toLowerCase().includes(text))
+}
+
+function compare(a: Position, b: Position): number {
+  return b.value - a.value || Number(a.name > b.name) - Number(a.name < b.name)
+}
+
+function decodePosition(token: string, order: Order): Position {
+  if (order === 'name') return { value: 0, name: decodePageToken(token, TOPIC_NAME) }
+  const [value, name] = decodePageToken(token, VALUE_AND_NAME).split(' ')
+  return { value: Number(value), name: name! }
+}
+
+function statsJson({ leaders, missingCount, records, sizeBytes, recordsPerSecond }: TopicStats) {
+  const sums = missingCount > 0 ? {} : { records, sizeBytes, recordsPerSecond: rateJson(recordsPerSecond) }
+  return { leaders: leaders.map((leader) => leader?.toString() ?? null), ...sums }
+}
+
+function totalsJson(all: readonly TopicStats[]) {
+  const sum = (valueOf: (stats: TopicStats) => number) => all.reduce((total, one) => total + valueOf(one), 0)
+  return {
+    topics: all.length,
+    partitions: sum(({ leaders }) => leaders.length),
+    missingPartitions: sum(({ missingCount }) => missingCount),
+    records: sum(({ records }) => records),
+    sizeBytes: sum(({ sizeBytes }) => sizeBytes),
+    recordsPerSecond: rateJson(sum(({ recordsPerSecond }) => recordsPerSecond)),
+  }
+}

@@ -1,0 +1,166 @@
+import { z } from '@hono/zod-openapi'
+
+import { authorOf } from '../../../services/access/principal.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { linearizable, topicParams } from '../api/parameters.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  problems,
+  responseHeaders,
+  TOPIC_MISSING,
+  UNREACHABLE,
+} from '../api/responses.ts'
+import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
+import { findTopic } from '../records/topic-lookup.ts'
+import type { RequestContext } from '../server/context.ts'
+import { topicJson } from './to-json.ts'
+import { LIST_TOPICS_ENDPOINT } from './topic-list.ts'
+
+const { etagHeaders, ifMatch } = conditionalHeaders('topic')
+const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
+const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
+
+export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
+  LIST_TOPICS_ENDPOINT,
+  honoEndpoint({
+    route: {
+      method: 'put',
+      path: '/v1/topics/{topic}',
+      operationId: 'createTopic',
+      tags: ['topics'],
+      access: 'manage',
+      summary: 'Create a topic',
+      description: 'Does nothing if the topic exists and matches the body. Omitted fields are not compared.',
+      request: { params: topicParams, body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
+      responses: {
+        200: jsonResponse('A matching topic already exists.', topicSchema, etagHeaders),
+        201: jsonResponse('Created.', topicSchema, etagHeaders),
+        ...problems(
+          ...INVALID_BODY,
+          'topic-config-differs',
+          'too-many-partitions',
+          'upgrade-unfinished',
+          'invalid-config',
+          'not-enough-brokers',
+          ...UNREACHABLE,
+        ),
+      },
+    },
+    handle: async (c) => {
+      const { topic: name } = c.req.valid('param')
+      const { partitions, replicationFactor, config } = c.req.valid('json')
+      const spec = { partitions, replicationFactor, config: configChange(config) }
+      const { topic, created } = await c.env.ports.topics.create(name, spec, authorOf(c.env.principal))
+      c.header('ETag', etagOf(topic))
+      const body = await describe(c.env, topic)
+      return created ? c.json(body, 201) : c.json(body, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}',
+      operationId: 'getTopic',
+      tags: ['topics'],
+      access: 'see-topic',
+      summary: 'Show a topic with the live state of its partitions',
+      description:
+        'The partition leaders report the live state; values that do not arrive in time are omitted. The topic ' +
+        'and its settings come from this broker’s metadata, unless `linearizable` is set.',
+      request: {
+        params: topicParams,
+        query: z.object({ linearizable }),
+      },
+      responses: {
+        200: jsonResponse('The topic.', topicSchema, etagHeaders),
+        ...problems(...TOPIC_MISSING, 'no-leader', 'no-quorum'),
+      },
+    },
+    handle: async (c) => {
+      const options = { linearizable: c.req.valid('query').linearizable === 'true' }
+      const topic = await findTopic(c.env, c.req.valid('param').topic, options)
+      c.env.meter.payPartitions(topic.partitions.length)
+      c.header('ETag', etagOf(topic))
+      return c.json(await describe(c.env, topic), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'patch',
+      path: '/v1/topics/{topic}',
+      operationId: 'alterTopic',
+      tags: ['topics'],
+      access: 'manage',
+      summary: 'Change a topic’s settings or add partitions',
+      description:
+        'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
+      request: {
+        params: topicParams,
+        headers: ifMatch,
+        body: {
+          content: { 'application/merge-patch+json': { schema: topicChangeSchema, example: TOPIC_CHANGE } },
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse('Changed.', topicSchema, etagHeaders),
+        ...problems(
+          ...TOPIC_MISSING,
+          ...INVALID_BODY,
+          'etag-mismatch',
+          'too-many-partitions',
+          'upgrade-unfinished',
+          'invalid-config',
+          'not-enough-brokers',
+          ...UNREACHABLE,
+        ),
+      },
+    },
+    handle: async (c) => {
+      const { partitions, config } = c.req.valid('json')
+      const { topic: name } = c.req.valid('param')
+      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
+      const change = { partitions, config: configChange(config) }
+      const topic = await c.env.ports.topics.alter(name, change, ifRevision, authorOf(c.env.principal))
+      c.header('ETag', etagOf(topic))
+      return c.json(await describe(c.env, topic), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'delete',
+      path: '/v1/topics/{topic}',
+      operationId: 'deleteTopic',
+      tags: ['topics'],
+      access: 'manage',
+      summary: 'Delete a topic and its records',
+      description: 'This cannot be undone. A later topic with the same name is a different topic.',
+      request: { params: topicParams, headers: ifMatch },
+      responses: {
+        204: { description: 'Deleted. Disk space is reclaimed in the background.', headers: responseHeaders },
+        ...problems(...TOPIC_MISSING, 'etag-mismatch', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => {
+      const { topic: name } = c.req.valid('param')
+      const ifRevision = await revisionToChange(c.env, name, c.req.header('if-match'))
+      await c.env.ports.topics.delete(name, ifRevision, authorOf(c.env.principal))
+      return c.body(null, 204)
+    },
+  }),
+]
+
+async function describe({ ports }: RequestContext, topic: Topic) {
+  return topicJson(topic, await ports.topics.describe(topic))
+}
+
+/** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+async function revisionToChange(context: RequestContext, name: string, header?: string) {
+  const topic = await findTopic(context, name, { linearizable: requiredTag(header) !== undefined })
+  return requiredRevision('topic', topic.id, header)
+}

@@ -1,0 +1,38 @@
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../../base/errors.ts'
+import { responseHeaders } from './responses.ts'
+
+type Resource = 'topic' | 'group' | 'key' | 'issuer'
+
+/** The schemas of a resource's `ETag` and `If-Match` headers. `remark` is one more sentence about the ETag. */
+export function conditionalHeaders(resource: Resource, remark = '') {
+  const etag = `Identifies this revision of the ${resource}, for If-Match. ${remark}`.trim()
+  const condition = `Apply the request only if the ${resource} still has this ETag.`
+  return {
+    etagHeaders: responseHeaders.extend({ ETag: z.string().describe(etag) }),
+    ifMatch: z.object({ 'if-match': z.string().optional().describe(condition) }),
+  }
+}
+
+/** Includes the id, because revisions start again when a resource is deleted and created again. */
+export function etagOf({ id, revision }: { readonly id: string; readonly revision: number }): string {
+  return `"${id}-${revision}"`
+}
+
+/**
+ * The text between the quotes of an If-Match header. It is undefined if the request has no condition, and empty, which
+ * matches nothing, unless the header is one strong ETag.
+ */
+export function requiredTag(header = '*'): string | undefined {
+  return header === '*' ? undefined : (/^"([\w-]{1,64})"$/.exec(header)?.[1] ?? '')
+}
+
+/** The revision that If-Match requires of the resource with this id, if any. Errors: 'etag-mismatch'. */
+export function requiredRevision(resource: Resource, id: string, header = '*'): number | undefined {
+  const tag = requiredTag(header)
+  if (tag === undefined) return undefined
+  const [, named, revision] = /^(.+)-(\d{1,15})$/.exec(tag) ?? []
+  if (named === id) return Number(revision)
+  throw new SynodError('etag-mismatch', `If-Match ${header.slice(0, 80)} is not an ETag of this ${resource}.`)
+}

@@ -1,0 +1,73 @@
+import { z } from '@hono/zod-openapi'
+
+import { GROUP_LIMITS, GROUP_MODES } from '../../../services/groups/port/settings.ts'
+import { TOPIC_NAME } from '../../../base/topic.ts'
+import {
+  DELAY_MS_MAX,
+  MEMBER_NAME,
+  OFFSET_MAX,
+  RECORD_ID,
+  RELEASE_DELAY_MS,
+} from '../records/group-fields.ts'
+import { bounded, count, partitionNumber } from './schemas.ts'
+
+// The parts of consumer groups that both HTTP and WebSocket use.
+
+export const groupNameSchema = z
+  .string()
+  .regex(TOPIC_NAME)
+  .openapi({ description: 'The name of a consumer group.', example: 'mailer' })
+
+export const memberNameSchema = z.string().regex(MEMBER_NAME).openapi({
+  description:
+    'The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.',
+  example: 'worker-1',
+})
+
+export const groupModeSchema = z.enum(GROUP_MODES).openapi('GroupMode', {
+  description:
+    '`ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.',
+})
+
+export const recordIdSchema = z
+  .string()
+  .regex(RECORD_ID, 'expected partition@offset, such as "0@17"')
+  .openapi({ description: 'A record, as partition@offset.', example: '0@17' })
+
+export const recordIdsSchema = (description: string) =>
+  bounded(z.array(recordIdSchema).max(GROUP_LIMITS.recordsPerDelivery)).describe(description)
+
+export const deliverySchema = z
+  .string()
+  .describe('An opaque token for records that were leased together. At most 200 characters.')
+
+export const failureShape = {
+  record: recordIdSchema,
+  delayMs: count('The time until the next attempt. Default: the group’s backoff.', {
+    max: DELAY_MS_MAX,
+  }).optional(),
+  reason: z
+    .string()
+    .optional()
+    .describe(`Shown to operators. The broker keeps the first ${GROUP_LIMITS.reasonBytes} bytes.`),
+  park: z.boolean().optional().describe('Another attempt cannot help: park the record at once.'),
+}
+
+export const releaseDelaySchema = count(`How long released records wait. Default: ${RELEASE_DELAY_MS}.`, {
+  max: DELAY_MS_MAX,
+}).optional()
+
+export const topicIdSchema = z
+  .string()
+  .describe('Changes if the topic is created again, here or in another cluster, which reuses its offsets.')
+
+export const positionShape = {
+  partition: partitionNumber,
+  nextOffset: count('The offset at which the group continues.', { max: OFFSET_MAX }),
+}
+
+export const attemptSchema = count('Counts the attempts to process this record, starting at 1.', { min: 1 })
+export const sourceSchema = z
+  .string()
+  .describe('Identifies the group and partition, to deduplicate outputs. Only a seek changes it.')
+export const fenceSchema = count('Grows whenever a partition of an ordered group changes hands.')

@@ -1,0 +1,290 @@
+import { z } from '@hono/zod-openapi'
+
+import { ERROR_CODES } from '../../../base/errors.ts'
+import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
+import { topicSettings } from '../../../base/topic-settings.ts'
+import { TOPIC_NAME } from '../../../base/topic.ts'
+import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
+
+const INTEGER_MAX = Number.MAX_SAFE_INTEGER
+
+/**
+ * Restricts length checks to strings and arrays. zod 4.6.7 applies them to any value with a `length` property, and
+ * throws a TypeError if that property is an object that cannot be converted to a number.
+ */
+export function bounded<Schema extends z.ZodType>(schema: Schema): Schema {
+  for (const check of schema._zod.def.checks ?? [])
+    check._zod.def.when = ({ value }) => typeof value === 'string' || Array.isArray(value)
+  return schema
+}
+
+/** A non-negative integer that every client can represent exactly. */
+export function count(description: string, bounds: { readonly min?: number; readonly max?: number } = {}) {
+  return z
+    .number()
+    .int()
+    .min(bounds.min ?? 0)
+    .max(bounds.max ?? INTEGER_MAX)
+    .openapi({ description, format: 'int64' })
+}
+
+export const time = (description: string) =>
+  z.string().openapi({ description, format: 'date-time', example: '2026-01-31T12:00:00.000Z' })
+
+/** All ids in the API are strings. */
+export const brokerIdSchema = (description: string) => z.string().openapi({ description, example: '1' })
+
+export const topicNameSchema = z
+  .string()
+  .regex(TOPIC_NAME)
+  .openapi({ description: 'The name of a topic.', example: 'orders' })
+
+export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })
+const offsetNumber = count('The position of a record in its partition. Offsets start at 0 and have no gaps.')
+
+export const problemSchema = z
+  .looseObject({
+    type: z.string().openapi({
+      description: 'The URL of the page that explains the code.',
+      example: '/problems/topic-not-found',
+    }),
+    title: z.string().describe('What the code means.'),
+    status: z.number().int().min(400).max(599).describe('The HTTP status.'),
+    detail: z.string().describe('What went wrong in this request, including the offending value.'),
+    instance: z.string().describe('The path of the request.'),
+    code: z.enum(ERROR_CODES).openapi('ErrorCode', { description: 'The machine-readable error code.' }),
+    retryable: z.boolean().describe('Whether retrying the same request is safe and may succeed.'),
+    sideEffects: z.enum(['none', 'possible']).describe('Whether something may have been stored or changed.'),
+    hint: z.string().describe('What to try next.'),
+    requestId: z.string().describe('The value of the Request-Id header.'),
+    retryAfterMs: count('How long to wait before retrying.').optional(),
+    errors: z
+      .array(z.object({ pointer: z.string(), code: z.string(), detail: z.string() }))
+      .optional()
+      .describe('All errors in the request body, each with a JSON pointer.'),
+  })
+  .openapi('Problem', {
+    description: 'An error (RFC 9457). Some codes add fields, such as `highWatermark`.',
+  })
+
+/** One schema per setting. */
+export function settingsShape<Config extends object>(settings: Settings<Config>) {
+  return settings.map<{ [Name in keyof Config]: z.ZodType<Config[Name]> }>((setting) => {
+    const schema = valueSchema(setting, settings.describe(setting))
+    return setting.nullMeans === undefined ? schema : schema.nullable()
+  })
+}
+
+function valueSchema(setting: Setting, description: string): z.ZodType {
+  if (setting.kind === 'flag') return z.boolean().openapi({ description })
+  if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
+  if (setting.kind === 'name') return z.string().regex(setting.pattern).openapi({ description })
+  return count(description, setting)
+}
+
+/** Drops undefined settings, so that they do not overwrite current values. */
+export function configChange<Config>(config: ChangeOf<Config> | undefined): Partial<Config> {
+  return Object.fromEntries(
+    Object.entries(config ?? {}).filter(([, value]) => value !== undefined),
+  ) as Partial<Config>
+}
+
+const configShape = settingsShape(topicSettings)
+const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
+const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
+  description: 'Omitted settings keep their values, or get their defaults in a new topic.',
+})
+
+export const topicSpecSchema = z
+  .strictObject({
+    partitions: count('The number of partitions. Default: 1.', { min: 1, max: 1_000 }).optional(),
+    replicationFactor: count('Replicas per partition. Default: 3, or all brokers if there are fewer.', {
+      min: 1,
+      max: 7,
+    }).optional(),
+    config: topicConfigChangeSchema.optional(),
+  })
+  .openapi('TopicSpec')
+
+export const topicChangeSchema = z
+  .strictObject({
+    partitions: count(
+      'The new number of partitions, which can only grow. Keys then map to different partitions, and retries of ' +
+        'earlier requests are not deduplicated.',
+      { min: 1, max: 1_000 },
+    ).optional(),
+    config: topicConfigChangeSchema.optional(),
+  })
+  .openapi('TopicChange')
+
+export const leaderMoveSchema = z
+  .strictObject({
+    broker: z
+      .string()
+      .regex(/^[1-9]\d{0,4}$/)
+      .openapi({ description: 'The new leader. It must hold a replica.', example: '2' }),
+  })
+  .openapi('LeaderMove')
+
+export const trimSchema = z
+  .strictObject({
+    beforeOffset: count('The first offset to keep. At most the high watermark.'),
+  })
+  .openapi('Trim')
+
+export const trimmedSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    logStart: count('The first retained offset.'),
+  })
+  .openapi('Trimmed')
+
+export const partitionSchema = z
+  .object({
+    partition: partitionNumber,
+    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
+    replicas: z.array(z.string()).describe('The brokers that hold the partition.'),
+    inSync: z
+      .array(z.string())
+      .optional()
+      .describe('The replicas that lag by at most `maxLagMs`. Omitted if unknown.'),
+    logStart: count('The first retained offset.').optional(),
+    highWatermark: count('The first offset that is not yet readable.').optional(),
+    sizeBytes: count('Bytes on the leader’s disk.').optional(),
+  })
+  .openapi('Partition')
+
+export const topicSchema = z
+  .object({
+    name: topicNameSchema,
+    id: z.string().describe('Changes if the topic is deleted and created again.'),
+    partitions: z.array(partitionSchema),
+    config: topicConfigSchema,
+    createdAt: time('When the topic was created.'),
+  })
+  .openapi('Topic')
+
+export const topicSummarySchema = z.object({
+  name: topicNameSchema,
+  id: z.string(),
+  partitionCount: count('The number of partitions.', { min: 1 }),
+  replicationFactor: count('Replicas per partition.', { min: 1 }),
+  config: topicConfigSchema,
+  createdAt: time('When the topic was created.'),
+})
+
+/** One page of a list. */
+export function listSchema<Item extends z.ZodType>(item: Item) {
+  return z.object({
+    items: z.array(item),
+    nextPageToken: z
+      .string()
+      .optional()
+      .describe('The `pageToken` for the next page. Omitted on the last page.'),
+  })
+}
+
+export const receiptSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    offset: offsetNumber
+      .optional()
+      .describe('Omitted for a duplicate whose offset the broker no longer remembers.'),
+    timestamp: time('The timestamp that readers see.'),
+    duplicate: z.boolean().describe('An earlier attempt was already stored.'),
+  })
+  .openapi('Receipt')
+
+export const batchReceiptSchema = z.object({ results: z.array(receiptSchema) }).openapi('BatchReceipt')
+
+const headersSchema = z
+  .record(z.string(), z.string())
+  .openapi({ description: 'Names keep their case.', example: { trace: 'abc' } })
+
+export const recordInputSchema = z
+  .strictObject({
+    key: z.string().optional().describe('Records with the same key stay in one partition, in order.'),
+    keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
+    value: z.unknown().optional().describe('Any JSON; kept byte for byte.'),
+    text: z.string().optional().describe('Instead of `value`: a string.'),
+    base64: z.string().optional().describe('Instead of `value`: any bytes, in base64.'),
+    contentType: z
+      .string()
+      .optional()
+      .describe(
+        'Readers get it back. With a JSON type, `text` and `base64` must hold JSON, and become `value`.',
+      ),
+    headers: headersSchema.optional(),
+    headersBase64: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('More headers, with values of any bytes in base64.'),
+    partition: partitionNumber.optional(),
+    timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
+  })
+  .openapi('RecordInput', {
+    description:
+      'Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field ' +
+      'counts as omitted, except for `value` when neither `text` nor `base64` is set.',
+  })
+
+export const batchSchema = z
+  .strictObject({ records: bounded(z.array(recordInputSchema).min(1).max(BATCH_RECORDS_MAX)) })
+  .openapi('Batch')
+
+export const recordSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    offset: offsetNumber,
+    timestamp: time('The producer’s timestamp, or else the time of the append.'),
+    key: z.string().optional(),
+    keyBase64: z.string().optional().describe('Replaces `key` if the key is not UTF-8.'),
+    value: z.unknown().optional().describe('The value, if it was produced as JSON.'),
+    text: z.string().optional().describe('The value, if it is text.'),
+    base64: z.string().optional().describe('The value, if it is binary.'),
+    contentType: z.string().optional().describe('The content type that the producer sent.'),
+    headers: headersSchema.optional(),
+    headersBase64: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('The headers whose values are not UTF-8, in base64.'),
+  })
+  .openapi('Record', { description: 'A tombstone has none of value, text and base64.' })
+
+export const cursorText = z
+  .string()
+  .describe('The position after this read. Continue with `from=cursor:…`. At most 8 KiB.')
+
+export const pageSchema = z
+  .object({
+    records: z.array(recordSchema),
+    nextOffset: count('Where the next page begins.'),
+    highWatermark: count(
+      'The first offset that is not yet readable. Omitted if the page has an ETag, or if the broker does not know it.',
+    ).optional(),
+    logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
+    upToDate: z.boolean().describe('There was nothing more to read.'),
+    cursor: cursorText,
+  })
+  .openapi('Page')
+
+export const topicPageSchema = z
+  .object({
+    records: z.array(recordSchema),
+    upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
+    cursor: cursorText,
+  })
+  .openapi('TopicPage')
+
+export const offsetsSchema = z
+  .object({
+    topic: topicNameSchema,
+    partition: partitionNumber,
+    earliest: count('The first retained offset.'),
+    latest: count('The offset that the next record gets.'),
+    offset: count('The offset that `at` resolves to. Omitted without `at`.').optional(),
+  })
+  .openapi('Offsets')

@@ -1,0 +1,94 @@
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../../base/errors.ts'
+import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
+import { beforeValidation } from '../records/before-validation.ts'
+import { parseJson, withoutBom } from '../records/json-slices.ts'
+
+/** Errors in the structure of a body are reported before errors in its values. */
+const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
+
+/** Nested lists can have hundreds of faults. */
+const ERRORS_MAX = 100
+
+interface FieldError {
+  readonly pointer: string
+  readonly code: (typeof PRIORITY)[number]
+  readonly detail: string
+}
+
+export function parameterError({ issues: [issue] }: z.ZodError): SynodError {
+  return new SynodError('invalid-parameter', `'${issue?.path.join('.')}' is invalid: ${issue?.message}.`)
+}
+
+/** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */
+export function validateBody<Schema extends z.ZodObject>(
+  schema: Schema,
+  body: Buffer,
+  isRequired: boolean,
+): z.output<Schema> {
+  const given = body.byteLength === 0 && !isRequired ? {} : parseJson(withoutBom(body))
+  const result = schema.safeParse(beforeValidation(schema, given), { reportInput: true })
+  if (result.success) return result.data
+  const { issues } = result.error
+  const errors = issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))
+  const first = errors.reduce((a, b) => (PRIORITY.indexOf(b.code) < PRIORITY.indexOf(a.code) ? b : a))
+  const hint =
+    first.code === 'unknown-field'
+      ? unknownFieldHint(schema, first.pointer)
+      : valueHint(issues.find(({ path }) => pointer(path.map(String)) === first.pointer))
+  throw new SynodError(first.code, first.detail, { hint, facts: { errors: errors.slice(0, ERRORS_MAX) } })
+}
+
+function valueHint(issue: z.core.$ZodIssue | undefined): string {
+  if (issue?.code !== 'invalid_value' || typeof issue.input !== 'string')
+    return 'See /docs/api for the valid values.'
+  return unknownWordHint(issue.path.join('.'), issue.input, issue.values.map(String))
+}
+
+function fieldErrors(issue: z.core.$ZodIssue, hasSettings: boolean): FieldError[] {
+  const path = issue.path.map(String)
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys.map((key) => {
+      const name = key.slice(0, 128)
+      return {
+        pointer: pointer([...path, name]),
+        code: 'unknown-field',
+        detail: `There is no field '${name}' here.`,
+      }
+    })
+  // A number such as 1e999 parses as Infinity, which zod reports as a wrong type.
+  const isInfinite = 'received' in issue && String(issue.received).endsWith('Infinity')
+  const isOutOfRange = issue.code === 'too_small' || issue.code === 'too_big' || isInfinite
+  const code = hasSettings && isOutOfRange ? 'invalid-config' : 'invalid-field'
+  const subject = path.length === 0 ? 'The body' : `'${path.join('.')}'`
+  return [
+    {
+      pointer: pointer(path),
+      code,
+      detail: `${subject} is invalid: ${issue.message.replace('Invalid input: ', '')}.`,
+    },
+  ]
+}
+
+function unknownFieldHint(schema: z.ZodObject, at: string): string {
+  const name = at.slice(at.lastIndexOf('/') + 1)
+  const fields = new Map(fieldPaths(schema))
+  const path = fields.get(name)
+  return path === undefined ? unknownNameHint(name, [...fields.keys()]) : `Move the field to ${path}.`
+}
+
+/** The name and JSON pointer of every field, including nested fields. */
+function fieldPaths(schema: unknown, parent = ''): [name: string, path: string][] {
+  if (schema instanceof z.ZodOptional) return fieldPaths(schema.unwrap(), parent)
+  if (schema instanceof z.ZodArray) return fieldPaths(schema.element, `${parent}/0`)
+  if (!(schema instanceof z.ZodObject)) return []
+  return Object.entries(schema.shape).flatMap(([name, field]) => [
+    [name, `${parent}/${name}`],
+    ...fieldPaths(field, `${parent}/${name}`),
+  ])
+}
+
+function pointer(path: readonly string[]): string {
+  return path.map((part) => `/${part.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
+}

@@ -1,0 +1,81 @@
+import { highlight } from '../../snippets/highlight.ts'
+
+/** HTML that is already escaped. */
+export interface Html {
+  readonly html: string
+}
+
+type Content = string | number | Html
+
+/** A template tag that escapes every value that is not already `Html`. False and undefined leave nothing. */
+export function html(
+  parts: TemplateStringsArray,
+  ...values: readonly (Content | readonly Html[] | false | undefined)[]
+): Html {
+  const [first = '', ...others] = parts.map((part) => part.replaceAll(/\n */g, '\n'))
+  return { html: others.reduce((text, part, index) => text + htmlOf(values[index]) + part, first) }
+}
+
+function htmlOf(value: Content | readonly Html[] | false | undefined): string {
+  if (value === undefined || value === false) return ''
+  if (typeof value === 'string') return escaped(value)
+  if (typeof value === 'number') return String(value)
+  return 'html' in value ? value.html : value.map((each) => each.html).join('')
+}
+
+function escaped(text: string): string {
+  return text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll('"', '&quot;')
+}
+
+/** Renders text with `code` spans. */
+export function prose(text: string): Html {
+  const pieces = text
+    .split('`')
+    .map((piece, index) => (index % 2 === 1 ? html`<code>${piece}</code>` : html`${piece}`))
+  return html`${pieces}`
+}
+
+/** A block of code in colours. It can be focused, so that a keyboard can scroll it. */
+export function codeBlock(code: string, language: string): Html {
+  const tokens = highlight(code, language).map(({ kind, text }) =>
+    kind === '' ? html`${text}` : html`<span class="${kind}">${text}</span>`,
+  )
+  return html`<div class="code" data-language="${language}"><pre tabindex="0">${tokens}</pre></div>`
+}
+
+export function table(headings: readonly Content[], rows: readonly (readonly Content[])[]): Html {
+  const row = (cells: readonly Html[]) =>
+    html`<tr>
+      ${cells}
+    </tr>`
+  const head = headings.map((each) => (htmlOf(each) === '' ? html`<td></td>` : html`<th>${each}</th>`))
+  return html`<div class="table" tabindex="0">
+    <table>
+      <thead>
+        ${row(head)}
+      </thead>
+      <tbody>
+        ${rows.map((cells) => row(cells.map((cell) => html`<td>${cell}</td>`)))}
+      </tbody>
+    </table>
+  </div>`
+}
+
+/** A heading that links to itself, so that readers can copy its address. */
+export function heading(level: number, id: string, content: Content): Html {
+  return {
+    html: `<h${level} id="${escaped(id)}"><a href="#${escaped(id)}">${htmlOf(content)}</a></h${level}>`,
+  }
+}
+
+/** The anchor that GitHub derives from a heading, so that links work in both places. */
+export function anchorOf(text: string): string {
+  return text
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\d _-]/gu, '')
+    .replaceAll(' ', '-')
+}

@@ -1,0 +1,128 @@
+import { ERROR_CODES, SynodError, type ErrorCode } from '../../../../base/errors.ts'
+import { PROBLEMS, toProblem, type ProblemKind } from '../../problem.ts'
+import { anchorOf, codeBlock, heading, html, prose, table, type Html } from './html.ts'
+import type { Page, Sidebar } from './layout.ts'
+import { CAUSES, EXAMPLES } from './problem-texts.ts'
+
+const SORTED_CODES = ERROR_CODES.toSorted(
+  (a, b) => PROBLEMS[a].status - PROBLEMS[b].status || a.localeCompare(b),
+)
+const GROUPS = [
+  {
+    name: 'Invalid requests',
+    has: (status: number) => [400, 405, 406, 408, 413, 415, 422, 426, 431].includes(status),
+  },
+  { name: 'Access and limits', has: (status: number) => [401, 403, 429].includes(status) },
+  { name: 'Missing or conflicting', has: (status: number) => status < 500 },
+  { name: 'Cluster trouble', has: () => true },
+]
+
+export function isErrorCode(text: string): text is ErrorCode {
+  return Object.hasOwn(PROBLEMS, text)
+}
+
+function problemLink(code: string): Html {
+  return html`<a href="/problems/${code}"><code>${code}</code></a>`
+}
+
+export function problemPage(code: ErrorCode): Page {
+  const kind = PROBLEMS[code]
+  const [options, target, detail, facts = {}] = EXAMPLES[code]
+  const request = `${`curl ${options}`.trim()} 'http://localhost:8080${target}'`
+  const problem = toProblem(new SynodError(code, detail, { facts }), 'kZ3x-1', target.replace(/\?.*/, ''))
+  const response = JSON.stringify(problem, null, 2)
+  const texts = { happened: CAUSES[code], todo: problem.hint, retry: retryAdvice(kind) }
+  const sections = Object.entries({
+    'What happened': texts.happened,
+    'What to do': texts.todo,
+    'Is it safe to retry?': texts.retry,
+  })
+  const summary = `${kind.title}. Status ${kind.status}.`
+  return {
+    title: code,
+    headings: [],
+    article: () =>
+      html`<h1>${code}</h1>
+        <p class="intro">${summary}</p>
+        <div class="prose">
+          ${sections.map(
+            ([name, text]) =>
+              html`${heading(2, anchorOf(name), name)}
+                <p>${prose(text)}</p>`,
+          )}
+          ${heading(2, 'example', 'Example')} ${codeBlock(request, 'sh')} ${codeBlock(response, 'json')}
+        </div>`,
+    markdown: [
+      `# ${code}`,
+      summary,
+      ...sections.map(([name, text]) => `## ${name}\n\n${text}`),
+      `## Example\n\n\`\`\`\n${request}\n\`\`\`\n\n\`\`\`json\n${response}\n\`\`\`\n`,
+    ].join('\n\n'),
+    json: { code, ...kind, ...texts, example: { request, problem } },
+  }
+}
+
+export function problemIndex(): Page {
+  const items = SORTED_CODES.map((code) => ({
+    code,
+    status: PROBLEMS[code].status,
+    title: PROBLEMS[code].title,
+  }))
+  const lines = items.map(
+    ({ code, status, title }) => `- ${status} \`${code}\`: ${title} (/problems/${code})\n`,
+  )
+  const groups = groupedCodes()
+  return {
+    title: 'Error codes',
+    headings: groups.map(({ name }) => ({ level: 2, id: anchorOf(name), text: name })),
+    article: () =>
+      html`<h1>Error codes</h1>
+        <p class="intro">
+          Every error is an <code>application/problem+json</code> document (RFC 9457) with one of these codes.
+          Its <code>hint</code> says what to try next, and <code>sideEffects</code> says whether a write may
+          have happened.
+        </p>
+        <div class="prose">
+          ${groups.map(({ name, codes }) => html`${heading(2, anchorOf(name), name)}${problemTable(codes)}`)}
+        </div>`,
+    markdown: `# Error codes\n\n${lines.join('')}`,
+    json: { items },
+  }
+}
+
+export function problemTable(codes: readonly ErrorCode[]): Html {
+  const rows = codes.map((code) => [PROBLEMS[code].status, problemLink(code), PROBLEMS[code].title])
+  return html`<div class="problems">${table(['Status', 'Code', 'Meaning'], rows)}</div>`
+}
+
+export function problemSidebar(): Sidebar {
+  const linkOf = (code: ErrorCode) => ({
+    href: `/problems/${code}`,
+    label: code,
+    badge: html`<span class="method">${PROBLEMS[code].status}</span>`,
+  })
+  return {
+    area: 'Error codes',
+    groups: groupedCodes().map(({ name, codes }) => ({ name, links: codes.map(linkOf) })),
+  }
+}
+
+function groupedCodes(): { name: string; codes: ErrorCode[] }[] {
+  const groupOf = (code: ErrorCode) => GROUPS.find(({ has }) => has(PROBLEMS[code].status))
+  return GROUPS.map((group) => ({
+    name: group.name,
+    codes: SORTED_CODES.filter((code) => groupOf(code) === group),
+  }))
+}
+
+function retryAdvice({ retryable, sideEffects, status }: ProblemKind): string {
+  if (sideEffects === 'possible')
+    return (
+      'Only if the first attempt had an `Idempotency-Key` (remembered for 10 minutes by default) or ' +
+      '`Producer-Id`, `-Epoch` and `-Seq`. Then `retryable` is true. Otherwise a retry may store the records ' +
+      'twice.'
+    )
+  if (!retryable) return 'Nothing was stored or changed, but the same request will fail again.'
+  const wait = status === 503 ? ' Wait for the time in `Retry-After`.' : ''
+  return `Yes. Nothing was stored or changed, and the same request may succeed later.${wait}`
+}

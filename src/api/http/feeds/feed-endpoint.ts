@@ -1,0 +1,118 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../../base/errors.ts'
+import { SYSTEM_CLOCK } from '../../../base/time/clock.ts'
+import { Ticker } from '../../../base/time/ticker.ts'
+import { jsonLine } from '../../../base/json-line.ts'
+import type { Endpoint, Route } from '../api/endpoint.ts'
+import { ticket } from '../api/parameters.ts'
+import { textResponse } from '../api/responses.ts'
+import type { RequestContext } from '../server/context.ts'
+import { describeError } from '../server/error-report.ts'
+import { drained } from '../server/drain-monitor.ts'
+import { endWithRetry, EVENT_STREAM_HEADERS } from '../server/event-stream.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
+import { watchRequest } from '../server/long-requests.ts'
+import { pumpFeed, type FeedDefinition, type FeedRequest, type FeedSink } from './feed.ts'
+
+const HEARTBEAT_MS = 15_000
+
+type FeedRoute = Pick<
+  Route,
+  'path' | 'operationId' | 'tags' | 'summary' | 'description' | 'request' | 'responses'
+>
+
+export const afterSchema = z.string().max(1_024).optional()
+
+const RESUMING = {
+  headers: z.object({
+    'last-event-id': z.string().optional().describe('The last id received. Overrides `after`.'),
+  }),
+  query: z.object({ after: afterSchema.describe('The last id received, to continue after it.'), ticket }),
+}
+
+const STREAM_TEXT =
+  'Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A ' +
+  'failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame.'
+
+/**
+ * Serves a feed as server-sent events. The path parameters, if any, are the topic and the partition. `route.responses`
+ * lists only the problems. A route with a query of its own cannot be resumed.
+ */
+export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
+  return {
+    route: {
+      ...route,
+      method: 'get',
+      access: feed.rule,
+      description: `${route.description} ${STREAM_TEXT}`,
+      request: {
+        ...(route.request?.query === undefined && RESUMING),
+        ...route.request,
+      },
+      responses: { 200: textResponse('The events.', 'text/event-stream'), ...route.responses },
+    },
+    isStream: true,
+    handle: (request, response, context, { query }) => {
+      const [topic, partition] = context.params
+      const after = String(request.headers['last-event-id'] ?? '') || query.get('after')
+      const asked = { topic, partition: partitionOf(partition), after, slot: slotOf(query.get('slot')) }
+      return serve(feed, asked, request, response, context)
+    },
+  }
+}
+
+function partitionOf(text: string | undefined): number | undefined {
+  if (text === undefined || /^\d{1,5}$/.test(text)) return text === undefined ? undefined : Number(text)
+  throw new SynodError('invalid-parameter', `'${text.slice(0, 64)}' is not a partition number.`)
+}
+
+function slotOf(text: string | undefined): number | undefined {
+  if (text === undefined || /^[1-9]\d{0,14}$/.test(text)) return text === undefined ? undefined : Number(text)
+  throw new SynodError(
+    'invalid-parameter',
+    `'${text.slice(0, 64)}' is not a slot number. Slots count from 1.`,
+  )
+}
+
+async function serve(
+  feed: FeedDefinition,
+  asked: FeedRequest,
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+): Promise<void> {
+  const { meter } = context
+  const ended = watchRequest(context, response, 'stream')
+  const stop = new AbortController()
+  const left = disconnectSignal(response)
+  for (const signal of [ended, left]) signal.addEventListener('abort', () => stop.abort())
+  if (ended.aborted || left.aborted) stop.abort()
+  if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
+  const heartbeat = new Ticker(SYSTEM_CLOCK, HEARTBEAT_MS, () => {
+    if (response.headersSent && !response.writableNeedDrain) response.write(': hb\n\n')
+  })
+  const sink: FeedSink = {
+    room: () => (response.writableNeedDrain ? drained(response) : meter.pause('readBytesPerSecond')),
+    write(events, cursor) {
+      if (!response.headersSent) response.writeHead(200, EVENT_STREAM_HEADERS)
+      if (request.method === 'HEAD') return stop.abort()
+      const lines = events.map((event) => `data: ${jsonLine(event)}`)
+      const text = `${lines.join('\n')}${cursor === undefined ? '' : `id: ${cursor}\n`}\n`
+      meter.pay('readBytesPerSecond', text.length)
+      response.write(text)
+    },
+  }
+  try {
+    heartbeat.start()
+    await pumpFeed(feed.open(context, asked, stop.signal), sink, stop.signal)
+    ended.throwIfAborted()
+    response.end()
+  } catch (error) {
+    if (!response.headersSent) throw error
+    endWithRetry(response, describeError(context, error, false))
+  } finally {
+    heartbeat.stop()
+  }
+}

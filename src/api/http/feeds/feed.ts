@@ -1,0 +1,64 @@
+import type { z } from '@hono/zod-openapi'
+
+import type { Feed } from '../../../services/insight/port/feed.ts'
+import { READER_SCHEDULER } from '../follow/reader-scheduler.ts'
+import type { AccessRule } from '../server/caller.ts'
+import type { RequestContext } from '../server/context.ts'
+
+/** A rough size of an event, for the scheduler. */
+const EVENT_BYTES = 200
+
+export interface EventJson {
+  readonly type: string
+  readonly time: string
+}
+
+/** From a `watch` frame, or from the path and query of a request. */
+export interface FeedRequest {
+  readonly topic?: string | undefined
+  readonly partition?: number | undefined
+  readonly after?: string | undefined
+  readonly slot?: number | undefined
+}
+
+/** A feed of events, which clients get as server-sent events or in a session. */
+export interface FeedDefinition {
+  /** It applies to the request's topic, at the start and after each change of credentials. */
+  readonly rule: AccessRule
+  /** The schema of each type of event, by its name in the API documents. */
+  readonly schemas: Readonly<Record<string, z.ZodType>>
+  /** It reports a bad request or a missing topic by throwing before its first batch. */
+  open(context: RequestContext, request: FeedRequest, signal: AbortSignal): Feed<EventJson>
+}
+
+/** A connection to a client. */
+export interface FeedSink {
+  /** Undefined if more can be written now. Otherwise a promise that resolves when it is worth asking again. */
+  room(): Promise<void> | undefined
+  write(events: readonly EventJson[], cursor: string | undefined): void
+}
+
+/** Writes a feed as fast as the client reads, until the feed ends or the signal aborts. Errors: those of the feed. */
+export async function pumpFeed(feed: Feed<EventJson>, sink: FeedSink, signal: AbortSignal): Promise<void> {
+  for await (const { events, cursor } of feed) {
+    await READER_SCHEDULER.enter(events.length * EVENT_BYTES, 'feeds')
+    if (signal.aborted) return
+    sink.write(events, cursor)
+    // The next batch is made after the wait, so it is current and follows the caller's current rights.
+    for (let room = sink.room(); room !== undefined; room = sink.room()) {
+      if (!signal.aborted) await untilAborted(room, signal)
+      if (signal.aborted) return
+    }
+  }
+}
+
+function untilAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      signal.removeEventListener('abort', end)
+      resolve()
+    }
+    signal.addEventListener('abort', end)
+    void promise.then(end)
+  })
+}

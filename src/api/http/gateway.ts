@@ -1,0 +1,229 @@
+import { setMaxListeners } from 'node:events'
+import { createServer, type IncomingMessage, type Server } from 'node:http'
+import type { Socket } from 'node:net'
+
+import { UNKNOWN_CALLER } from '../../services/access/principal.ts'
+import type { Pool } from '../../base/pools/pool.ts'
+import { bufferEncryptedInput, requestClass } from '../../base/listener/http-server.ts'
+import { Listener } from '../../base/listener/listener.ts'
+import { UsageTable } from '../../services/access/limits/usage.ts'
+import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
+import { invariant } from '../../base/invariant.ts'
+import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { Gate } from './gate.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
+import type { Ports } from './ports.ts'
+import { AccountedRequest } from './server/accounted-request.ts'
+import { BodyReader } from './server/body-reader.ts'
+import { ClientAddresses } from './server/client-address.ts'
+import type { GatewayContext } from './server/context.ts'
+import { OriginGuard } from './server/cors.ts'
+import {
+  ConnectionTracker,
+  handleConnectionError,
+  AccountedResponse,
+  type ConnectionErrorParts,
+} from './server/http-connection.ts'
+import { refusePlaintext } from './server/plaintext.ts'
+import { LongRequests } from './server/long-requests.ts'
+import { createPools, createQueues, type Pools } from './server/pools.ts'
+import { hasBody } from './server/request.ts'
+import { UpgradeHandler } from './ws/subscribe.ts'
+
+export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
+
+/** How often idle connections are closed during shutdown. */
+const IDLE_CHECK_MS = 50
+
+const PRODUCE_PATH = /\/v1\/topics\/[^/?]*\/(?:records|batches)(?:\?|$)/
+
+/** The broker's public server for HTTP and WebSocket. */
+export class Gateway {
+  readonly usage = new UsageTable(SYSTEM_CLOCK)
+  readonly #options: GatewayOptions
+  readonly #closing = new AbortController()
+  readonly #pools: Pools
+  readonly #queues = createQueues()
+  readonly #bodies: BodyReader
+  readonly #dispatcher: Dispatcher
+  readonly #connections: ConnectionTracker
+  readonly #longRequests: LongRequests
+  readonly #server: Server
+  readonly #listener: Listener
+  readonly #subscribe: UpgradeHandler
+  readonly #sweep: NodeJS.Timeout
+
+  constructor(ports: Ports, settings: GatewaySettings) {
+    const options = { ...DEFAULT_GATEWAY_OPTIONS, ...settings }
+    this.#options = options
+    // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
+    setMaxListeners(0, this.#closing.signal)
+    const pools = (this.#pools = createPools(options))
+    this.#connections = new ConnectionTracker(options.responseStallMs, pools, (socket) =>
+      this.#listener.placeOf(socket),
+    )
+    this.#bodies = new BodyReader(options, pools.bodies)
+    const longRequests = (this.#longRequests = new LongRequests(ports))
+    const closing = this.#closing.signal
+    const callers = {
+      longRequests,
+      addresses: new ClientAddresses(options.trustedProxies),
+      usage: this.usage,
+    }
+    const context: GatewayContext = { ports, options, closing, pools, queues: this.#queues, ...callers }
+    const origins = new OriginGuard(context)
+    const gate = new Gate()
+    const pace = ({ remoteAddress: address = '' }: Socket) =>
+      gate.pace({ principal: UNKNOWN_CALLER, address, path: '' })
+    this.#dispatcher = new Dispatcher(context, this.#bodies, origins, gate)
+    const newRequestId = (): string => this.#dispatcher.newRequestId()
+    const broker = String(ports.cluster.broker)
+    const produce = this.#dispatcher.produceParts
+    const sessions = { gateway: context, produce }
+    this.#subscribe = new UpgradeHandler({ sessions, origins, gate, newRequestId })
+    this.#server = this.#createServer({
+      connections: this.#connections,
+      bodies: this.#bodies,
+      broker,
+      options,
+      newRequestId,
+      pace,
+    })
+    this.#listener = new Listener({
+      name: 'public',
+      http: this.#server,
+      connectionsMax: options.connectionsMax,
+      front: options.tls && {
+        tls: options.tls,
+        refusePlaintext: (request, response) =>
+          void Promise.resolve(pace(request.socket)).then(() =>
+            refusePlaintext(request, response, { requestId: newRequestId(), broker }),
+          ),
+      },
+      onError: (error) => options.log.error({ error }, 'The public listener failed'),
+    })
+    this.#sweep = setInterval(() => {
+      this.#bodies.sweep()
+      this.usage.sweep()
+      this.#connections.sweep()
+      longRequests.sweep()
+    }, options.sweepMs)
+    this.#sweep.unref()
+  }
+
+  /** Open WebSocket subscriptions. */
+  get subscriberCount(): number {
+    return this.#subscribe.subscribers.count
+  }
+
+  /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
+  get inFlightBytes(): number {
+    const { bodies, ingests, frames } = this.#pools
+    return bodies.used + ingests.used + frames.used
+  }
+
+  get pools(): Pool[] {
+    return [
+      this.#listener.connections,
+      ...Object.values(this.#pools),
+      ...Object.values(this.#queues).map(({ places }) => places),
+    ]
+  }
+
+  #createServer(errorParts: ConnectionErrorParts): Server {
+    const options = this.#options
+    const server = createServer({
+      IncomingMessage: requestClass((request) => this.#takesUpgrade(request), AccountedRequest),
+      ServerResponse: AccountedResponse,
+      headersTimeout: options.headersTimeoutMs,
+      // Twice Node's default, so that the longest JWT fits.
+      maxHeaderSize: 32 * 1024,
+      // Node's timeout would also end long-running ingests. BodyReader times out all other bodies.
+      requestTimeout: 0,
+      connectionsCheckingInterval: options.sweepMs,
+      keepAliveTimeout: options.keepAliveMs,
+      // Node would send an empty 400. The dispatcher sends a problem document.
+      requireHostHeader: false,
+    })
+    // A client may half-close after its last request and still expect the response. Node has no public option for this.
+    Object.assign(server, { httpAllowHalfOpen: true })
+    server.maxHeadersCount = REQUEST_HEADERS_MAX
+    server.maxRequestsPerSocket = 0
+    bufferEncryptedInput(server)
+    server.on('request', (request, response) => this.#take(request, response, false))
+    server.on('checkContinue', (request, response) => this.#take(request, response, true))
+    // Other expectations may be ignored (RFC 9110, 10.1.1).
+    server.on('checkExpectation', (request, response) => this.#take(request, response, false))
+    server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
+    server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
+      // Marking the socket keeps HTTP errors from being written to it.
+      if (socket.destroyed || !this.#connections.markBroken(socket)) socket.destroy()
+      else void this.#subscribe.upgrade(request, this.#connections.accountOf(socket), head)
+    })
+    return server
+  }
+
+  /** A WebSocket needs the socket to itself, so a handshake behind a pending response or with a body is served as plain HTTP. */
+  #takesUpgrade(request: IncomingMessage): boolean {
+    return (
+      request.headers.upgrade?.toLowerCase() === 'websocket' &&
+      !hasBody(request) &&
+      this.#connections.pendingOn(request.socket).length === 0
+    )
+  }
+
+  #take(request: IncomingMessage, response: AccountedResponse, awaitsContinue: boolean): void {
+    const { socket } = request
+    if (this.#connections.isBroken(socket)) return this.#connections.ignore(request)
+    const earlier = this.#connections.begin(request as AccountedRequest, response)
+    const dispatch = (): void => {
+      const isRejected = this.#connections.isBroken(socket) && !request.complete
+      if (!socket.destroyed && !isRejected)
+        this.#dispatcher.dispatch(request, response, this.#connections.accountOf(socket), awaitsContinue)
+    }
+    // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
+    // that a connection buffers only one.
+    if (earlier === undefined || (request.method === 'POST' && PRODUCE_PATH.test(request.url ?? '')))
+      dispatch()
+    else earlier.once('close', dispatch)
+  }
+
+  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
+  async listen(address: {
+    readonly host: string
+    readonly port: number
+  }): Promise<{ readonly port: number }> {
+    invariant(!this.#closing.signal.aborted, 'A closed gateway does not listen again.')
+    await this.#listener.listen(address)
+    return { port: this.#listener.port }
+  }
+
+  /**
+   * Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. While writes are
+   * among them, it waits up to `writesMs`, because their clients would not know whether they were stored.
+   */
+  async close({
+    drainMs,
+    writesMs = drainMs,
+  }: {
+    readonly drainMs: number
+    readonly writesMs?: number
+  }): Promise<void> {
+    if (this.#closing.signal.aborted) return
+    this.#closing.abort()
+    const closed = this.#listener.close()
+    let isDraining = true
+    const idleCheck = setInterval(() => {
+      if (isDraining || this.#connections.hasPendingWrite) this.#server.closeIdleConnections()
+      else this.#server.closeAllConnections()
+    }, IDLE_CHECK_MS)
+    const drained = setTimeout(() => (isDraining = false), drainMs)
+    const cutOff = setTimeout(() => this.#server.closeAllConnections(), writesMs)
+    await Promise.all([closed, this.#subscribe.subscribers.closeAll()])
+    clearInterval(idleCheck)
+    clearTimeout(drained)
+    clearTimeout(cutOff)
+    clearInterval(this.#sweep)
+    this.#longRequests.close()
+  }
+}

@@ -1,0 +1,93 @@
+import type { ListenerTls } from '../../base/listener/tls-front.ts'
+import type { Logger } from '../../base/observability/logger.ts'
+import { NO_STAGES, type Stages } from '../../base/observability/stages.ts'
+import { Traffic } from '../../base/observability/traffic.ts'
+
+/**
+ * A connection that accepts no bytes for this long is closed. Linux accepts more only when a third of the send buffer
+ * (up to 1.4 MB) is free, so a client that steadily reads 12 KB/s looks stalled for two minutes.
+ */
+export const STALL_MS_MAX = 120_000
+
+/** The `synod dev` process that has started this broker and its peers. */
+export interface DevSupervisor {
+  /** Undefined if it does not restart brokers. */
+  readonly restartAfterMs: number | undefined
+  kill(broker: string): void
+}
+
+const MIB = 1024 * 1024
+
+export const DEFAULT_GATEWAY_OPTIONS = {
+  /** Producing to an unknown topic creates it with default settings. */
+  autoCreateTopics: false,
+  /** Consuming with an unknown group creates it with default settings. */
+  autoCreateGroups: true,
+  /** With `read-only`, the broker rejects changes that come from the cluster's own pages. */
+  console: 'on' as 'on' | 'read-only' | 'off',
+  /** Set only under `synod dev`. */
+  dev: undefined as DevSupervisor | undefined,
+  /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
+  allowedOrigins: [] as readonly string[],
+  /** Topics that any web page may produce to and read, including pages opened from a file. */
+  anyOriginTopics: [] as readonly string[],
+  /** Addresses and networks whose X-Forwarded-For is believed. */
+  trustedProxies: [] as readonly string[],
+  /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
+  produceTimeoutMs: 5_000,
+  /** Key, value and headers of one record. A topic's own setting may be lower. */
+  recordBytesMax: MIB,
+  /** The body of one produce request. */
+  requestBytesMax: 4 * MIB,
+  /** The body of an admin request. */
+  adminBytesMax: 64 * 1024,
+  /** All request bodies in memory. */
+  inFlightBytesMax: 64 * MIB,
+  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
+  storingBytesMax: 16 * MIB,
+  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
+  ingestWindowBytesMax: MIB,
+  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
+  ingestBytesMax: 64 * MIB,
+  /** A chunked ingest that sends no record for this long gets the response headers early. */
+  ingestSilenceMs: 1_000,
+  /** All pages and records that were read but not yet sent. */
+  responseBytesMax: 64 * MIB,
+  /** All records and other bytes that wait for clients of streams, subscriptions and documents. */
+  backlogBytesMax: 128 * MIB,
+  /** All streams, subscriptions and long polls, each counted once for every partition that it reads. */
+  followedPartitionsMax: 43_690,
+  /** All requests that have arrived behind another one on their connection, and all bodies that no handler reads yet. */
+  waitingRequestBytesMax: 32 * 1024 * 1024,
+  /** Undefined for plain HTTP. */
+  tls: undefined as ListenerTls | undefined,
+  connectionsMax: 20_000,
+  headersTimeoutMs: 5_000,
+  bodyTimeoutMs: 30_000,
+  /** After this time, a body must arrive at `bodyBytesPerSecondMin` or faster. */
+  bodyGraceMs: 5_000,
+  bodyBytesPerSecondMin: 1_024,
+  /** How often the gateway checks for slow requests, stalled responses and expired credentials. */
+  sweepMs: 1_000,
+  /** A connection is closed if its response makes no progress for this long. */
+  responseStallMs: STALL_MS_MAX,
+  keepAliveMs: 65_000,
+  /** Limits for discarding the body of a rejected request, which lets the client receive the response. */
+  lingerMs: 2_000,
+  lingerBytesMax: 16 * MIB,
+  /** One client frame of a WebSocket session. Must be large enough for a full batch. */
+  sessionFrameBytesMax: 5 * MIB,
+  /** All partly received WebSocket messages. */
+  sessionUnfinishedBytesMax: 64 * MIB,
+  /** Sessions that have yet to send their `auth` frame. */
+  unauthenticatedSessionsMax: 1_000,
+  stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
+  traffic: new Traffic() as Pick<Traffic, 'responded' | 'failed'>,
+}
+
+export interface GatewayOptions extends Readonly<typeof DEFAULT_GATEWAY_OPTIONS> {
+  readonly version: string
+  /** The text for `/metrics`. */
+  readonly metrics: () => Promise<string>
+  readonly log: Pick<Logger, 'info' | 'warn' | 'error'>
+}

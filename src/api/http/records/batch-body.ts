@@ -1,0 +1,290 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { suggestName, unknownNameHint } from '../../../base/did-you-mean.ts'
+import {
+  CONTENT_TYPE_BYTES_MAX,
+  isFieldGiven,
+  type RecordDraft,
+  type RecordHeader,
+} from '../../../services/log/port/record.ts'
+import type { PlacedDraft } from './append.ts'
+import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
+import { OPEN_BRACKET, skipBlank } from './json-syntax.ts'
+import {
+  checkHeaders,
+  checkUnicode,
+  isHeaderText,
+  isJsonType,
+  parseBase64,
+  parseKey,
+  RECORD_HEADERS_MAX,
+  type MakeError,
+} from './record-draft.ts'
+import { parseTimestamp } from './timestamp.ts'
+
+export const BATCH_RECORDS_MAX = 1_000
+const RECORD_FIELDS = [
+  'key',
+  'keyBase64',
+  'value',
+  'text',
+  'base64',
+  'contentType',
+  'headers',
+  'headersBase64',
+  'partition',
+  'timestamp',
+] as const
+const VALUE_FIELDS = ['value', 'text', 'base64'] as const
+const HEADER_FIELDS = ['headers', 'headersBase64'] as const
+const PARTITION_MAX = 99_999
+
+const BATCH: Envelope = {
+  kind: 'body',
+  sliced: 'value',
+  depth: 3,
+  // A full batch with all fields and headers, and some room for those of the binary subprotocol.
+  itemsMax: BATCH_RECORDS_MAX * (RECORD_FIELDS.length + RECORD_HEADERS_MAX + 7),
+  tooLarge: () =>
+    new SynodError('batch-too-large', 'The batch has too many records, fields or headers.', {
+      hint: `Send at most ${BATCH_RECORDS_MAX} records in one request, with your own fields inside {"value":…}.`,
+    }),
+}
+const RECORD_LIST: Envelope = { ...BATCH, depth: 2 }
+const LINE: Envelope = {
+  kind: 'line',
+  sliced: 'value',
+  depth: 1,
+  itemsMax: 1_000,
+  tooLarge: (source) =>
+    source[skipBlank(source, 0)] === OPEN_BRACKET
+      ? lineIsArray()
+      : invalid('', 'The line has too many fields or headers.', 'Put your own fields inside {"value":…}.'),
+}
+
+/**
+ * Parses the body of a batch. A JSON `value` is sliced from the source and stored byte for byte, which preserves
+ * numbers beyond 2^53, member order and whitespace.
+ * Errors: 'malformed-json', 'unknown-field', 'invalid-field', each with a pointer; 'batch-too-large'.
+ */
+export function parseBatch(bytes: Buffer): PlacedDraft[] {
+  const { envelope: body, sourceOf } = parseEnvelope(withoutBom(bytes), BATCH)
+  if (!isObject(body)) throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
+  checkFields(body, ['records'], '')
+  return placedDrafts(checkedList(body['records']), sourceOf)
+}
+
+/** Parses the `records` of a produce frame, which are the source of an array if they are valid. Errors: as `parseBatch`. */
+export function parseRecordList(
+  records: unknown,
+): { readonly list: readonly unknown[] } & Pick<Sliced, 'sourceOf'> {
+  const { envelope, sourceOf } = parseEnvelope(
+    Buffer.isBuffer(records) ? records : Buffer.from('null'),
+    RECORD_LIST,
+  )
+  return { list: checkedList(envelope), sourceOf }
+}
+
+/** Validates records. One without a value becomes a tombstone. Errors: as `parseBatch`. */
+export function placedDrafts(records: readonly unknown[], sourceOf: Sliced['sourceOf']): PlacedDraft[] {
+  return records.map((record, index) => placedDraft(record, `/records/${index}`, sourceOf))
+}
+
+function checkedList(records: unknown): readonly unknown[] {
+  if (!Array.isArray(records))
+    throw invalid(
+      '/records',
+      '`records` is missing or is not an array.',
+      'Send {"records":[{"text":"hello"}]}.',
+    )
+  if (records.length === 0) throw invalid('/records', '`records` is empty.', 'Send 1 to 1,000 records.')
+  if (records.length > BATCH_RECORDS_MAX)
+    throw new SynodError('batch-too-large', `The batch has ${records.length} records.`, {
+      hint: `Send at most ${BATCH_RECORDS_MAX} records in one request.`,
+    })
+  return records
+}
+
+/** Parses one line of an ingest. Errors: as `parseBatch`. */
+export function parseRecord(source: Buffer): PlacedDraft {
+  const { envelope: record, sourceOf } = parseEnvelope(source, LINE)
+  if (Array.isArray(record)) throw lineIsArray()
+  return placedDraft(record, '', sourceOf)
+}
+
+function lineIsArray(): SynodError {
+  return invalid('', 'The line is an array, not a record.', "Send one record per line: jq -c '.[]' file.")
+}
+
+function placedDraft(record: unknown, pointer: string, sourceOf: Sliced['sourceOf']): PlacedDraft {
+  if (!isObject(record)) throw invalid(pointer, 'A record is not an object.', 'Write it as {"text":"hello"}.')
+  checkFields(record, RECORD_FIELDS, pointer)
+  const keyBase64 = optionalText(record, 'keyBase64', pointer)
+  const key = parseKey(
+    optionalText(record, 'key', pointer),
+    keyBase64,
+    invalidAt(pointer, keyBase64 === undefined ? 'key' : 'keyBase64'),
+  )
+  const headers: RecordHeader[] = []
+  for (const field of HEADER_FIELDS) addHeaders(headers, record, field, pointer)
+  const draft = {
+    key,
+    headers,
+    contentType: contentTypeOf(record, pointer),
+    timestampMs: timestampOf(record, pointer),
+    ...valueOf(record, pointer, sourceOf),
+  }
+  return {
+    draft: inFormOfType(draft, pointer),
+    partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
+  }
+}
+
+/** The content type becomes a header when the value is read on its own. */
+function contentTypeOf(record: JsonObject, pointer: string): string | undefined {
+  const text = optionalText(record, 'contentType', pointer)
+  if (text === undefined || text === '') return undefined
+  const makeError = invalidAt(pointer, 'contentType')
+  if (Buffer.byteLength(text) > CONTENT_TYPE_BYTES_MAX || !isHeaderText(text))
+    throw makeError(
+      'The content type is too long, or has control characters.',
+      `Write it as image/png, in at most ${CONTENT_TYPE_BYTES_MAX} bytes.`,
+    )
+  checkUnicode(text, makeError)
+  return text
+}
+
+/** A value with a JSON content type is JSON, as in a request for a single record. Errors: 'invalid-field'. */
+export function inFormOfType(draft: RecordDraft, pointer: string): RecordDraft {
+  if (!isJsonType(draft.contentType) || draft.form === 'json' || draft.form === 'tombstone') return draft
+  const value = withoutBom(asBuffer(draft.value))
+  if (isJson(value)) return { ...draft, form: 'json', value }
+  throw invalid(
+    pointer,
+    'The content type says JSON, but the value is not valid JSON.',
+    'Correct one of the two.',
+  )
+}
+
+function valueOf(
+  record: JsonObject,
+  pointer: string,
+  sourceOf: Sliced['sourceOf'],
+): Pick<RecordDraft, 'form' | 'value'> {
+  const given = VALUE_FIELDS.filter((field) => isFieldGiven(record, field))
+  const [field] = given
+  if (given.length > 1)
+    throw invalid(
+      pointer,
+      `A record has both '${given[0]}' and '${given[1]}'.`,
+      'Give one of value, text and base64.',
+    )
+  if (field === undefined) return { form: 'tombstone', value: Buffer.alloc(0) }
+  if (field === 'value') return { form: 'json', value: sourceOf(record['value']) }
+  const text = optionalText(record, field, pointer) ?? ''
+  if (field === 'text') {
+    checkUnicode(text, invalidAt(pointer, field))
+    return { form: 'text', value: Buffer.from(text) }
+  }
+  return { form: 'bytes', value: parseBase64(text, invalidAt(pointer, field)) }
+}
+
+function timestampOf(record: JsonObject, pointer: string): number | undefined {
+  const text = optionalText(record, 'timestamp', pointer)
+  if (text === undefined) return undefined
+  const timestampMs = parseTimestamp(text)
+  if (timestampMs !== undefined) return timestampMs
+  throw invalid(
+    `${pointer}/timestamp`,
+    `'${text.slice(0, 40)}' is not an RFC 3339 time from 1970 to 9999.`,
+    'Write it as 2026-01-31T12:00:00.000Z.',
+  )
+}
+
+function partitionOf(value: unknown, pointer: string): number | undefined {
+  if (value === undefined) return undefined
+  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= PARTITION_MAX)
+    return value
+  throw invalid(
+    pointer,
+    `${JSON.stringify(value).slice(0, 40)} is not a partition number.`,
+    'Partitions are numbered from 0.',
+  )
+}
+
+function addHeaders(
+  headers: RecordHeader[],
+  record: JsonObject,
+  field: (typeof HEADER_FIELDS)[number],
+  pointer: string,
+): void {
+  const given = record[field] ?? undefined
+  if (given === undefined) return
+  const makeError = invalidAt(pointer, field)
+  const hint = 'Write headers as {"trace":"abc"}, and headersBase64 as {"id":"AP8="}.'
+  if (!isObject(given)) throw makeError(`\`${field}\` is not an object.`, hint)
+  const earlierNames = headers.map(([name]) => name)
+  for (const name of Object.keys(given)) {
+    if (headers.length > RECORD_HEADERS_MAX) break
+    const text = given[name]
+    if (text === null) continue
+    if (typeof text !== 'string') throw makeError(`The header '${name.slice(0, 128)}' is not a string.`, hint)
+    if (earlierNames.includes(name))
+      throw makeError(`'${name.slice(0, 128)}' is in both headers and headersBase64.`, 'Give one of the two.')
+    headers.push([name, field === 'headers' ? text : parseBase64(text, makeError)])
+  }
+  checkHeaders(headers, makeError)
+}
+
+function optionalText(record: JsonObject, field: string, pointer: string): string | undefined {
+  const value = record[field] ?? undefined
+  if (value === undefined || typeof value === 'string') return value
+  throw invalid(
+    `${pointer}/${field}`,
+    `'${field}' is not a string.`,
+    `Write it as {"${field}":"…"}, or leave it out.`,
+  )
+}
+
+type JsonObject = Readonly<Record<string, unknown>>
+
+function isObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** Rejects every unknown name, including `__proto__`. */
+function checkFields(value: JsonObject, known: readonly string[], pointer: string): void {
+  for (const name of Object.keys(value)) {
+    if (known.includes(name)) continue
+    const shown = name.slice(0, 128)
+    const detail = `There is no field '${shown}' here.`
+    throw fieldError('unknown-field', `${pointer}/${shown}`, detail, unknownFieldHint(shown, known))
+  }
+}
+
+/** A name that resembles no known field usually means that the data came without the record around it. */
+function unknownFieldHint(name: string, known: readonly string[]): string {
+  const fields = unknownNameHint(name, known)
+  if (suggestName(name, known) !== undefined) return fields
+  return known === RECORD_FIELDS
+    ? `Put your own fields inside {"value":…}, for example with jq -c '{value: .}'. ${fields}`
+    : `Send {"records":[{"value":…}]}. ${fields}`
+}
+
+function invalidAt(pointer: string, field: string): MakeError {
+  return (detail, hint) => invalid(`${pointer}/${field}`, detail, hint)
+}
+
+function invalid(pointer: string, detail: string, hint: string): SynodError {
+  return fieldError('invalid-field', pointer, detail, hint)
+}
+
+/** An error that locates the field with a JSON pointer. */
+export function fieldError(
+  code: 'invalid-field' | 'unknown-field',
+  pointer: string,
+  detail: string,
+  hint: string,
+): SynodError {
+  return new SynodError(code, detail, { hint, facts: { errors: [{ pointer, code, detail }] } })
+}

@@ -1,0 +1,216 @@
+import { isUtf8 } from 'node:buffer'
+
+import { SynodError } from '../../../base/errors.ts'
+import { malformedJsonHint, type JsonSource } from './json-hints.ts'
+import {
+  BACKSLASH,
+  checkSyntax,
+  CLOSE_BRACE,
+  CLOSE_BRACKET,
+  COLON,
+  COMMA,
+  endOfValue,
+  JsonFault,
+  OPEN_BRACE,
+  OPEN_BRACKET,
+  QUOTE,
+  skipBlank,
+  startsWith,
+} from './json-syntax.ts'
+
+/** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
+export const JSON_DEPTH_MAX = 32
+/** Up to this size, JSON.parse words a syntax error. Its message is better, but it builds all that precedes the error. */
+const EXPLAINED_BYTES_MAX = 64 * 1024
+/** A shorter string is skipped faster by a loop than by a call of `indexOf`. */
+const SHORT_STRING_BYTES = 24
+
+/** Describes JSON whose bulk stays bytes. The rest is its envelope. */
+export interface Envelope {
+  readonly kind: JsonSource
+  /** The name of the members that are sliced instead of parsed. */
+  readonly sliced: string
+  /** The depth of the objects that have them. The outermost one has depth 1. */
+  readonly depth: number
+  /** Only arrays are sliced, and their syntax is checked later. */
+  readonly isDeferred?: true
+  /** The most members and elements in the envelope. */
+  readonly itemsMax: number
+  readonly bytesMax?: number
+  /** The error for an envelope that exceeds either. */
+  readonly tooLarge: (source: Buffer) => SynodError
+}
+
+export interface Sliced {
+  readonly envelope: unknown
+  /** The source of a sliced member, given its value in the envelope. That value is `null` if the source is. */
+  readonly sourceOf: (member: unknown) => Buffer
+}
+
+/** Parses a small body completely. Errors: as `checkJson`. */
+export function parseJson(source: Buffer): unknown {
+  checkJson(source, 'body')
+  return JSON.parse(source.toString('utf8'))
+}
+
+/** Errors: 'malformed-json', also for invalid UTF-8 and for nesting beyond JSON_DEPTH_MAX + `levelsAround`. */
+export function checkJson(source: Buffer, kind: JsonSource, levelsAround = 0): void {
+  if (!isUtf8(source)) throw malformed('is not valid UTF-8', source, kind)
+  try {
+    checkSyntax(source, JSON_DEPTH_MAX + levelsAround)
+  } catch (error) {
+    if (!(error instanceof JsonFault)) throw error
+    if (error.isTooDeep) throw tooDeep(kind, JSON_DEPTH_MAX + levelsAround)
+    throw malformed(`is not valid JSON: ${explain(source, error)}`, source, kind)
+  }
+}
+
+/** Whether `checkJson` accepts the source. */
+export function isJson(source: Buffer): boolean {
+  try {
+    checkSyntax(source, JSON_DEPTH_MAX)
+    return isUtf8(source)
+  } catch (error) {
+    if (error instanceof JsonFault) return false
+    throw error
+  }
+}
+
+/** Whether the source is a JSON object or array. Text such as `[info] started` is ruled out without an exception. */
+export function isJsonContainer(source: Buffer): boolean {
+  const start = skipBlank(source, 0)
+  if (source[start] !== OPEN_BRACE && source[start] !== OPEN_BRACKET) return false
+  return skipBlank(source, skipContainer(source, start)) === source.length && isJson(source)
+}
+
+/** Skips the byte order mark that Windows programs put before UTF-8, as RFC 8259 section 8.1 allows. */
+export function withoutBom(source: Buffer): Buffer {
+  return source[0] === 0xef && source[1] === 0xbb && source[2] === 0xbf ? source.subarray(3) : source
+}
+
+/**
+ * Parses only the envelope, and only after it has been measured. So no input builds more objects than the largest valid
+ * one. Errors: those of `checkJson` and `shape.tooLarge`.
+ */
+export function parseEnvelope(source: Buffer, shape: Envelope): Sliced {
+  if (!isUtf8(source)) throw malformed('is not valid UTF-8', source, shape.kind)
+  try {
+    const bounds = findSlices(source, shape)
+    let text = ''
+    for (let index = 0; index < bounds.length; index += 2)
+      text += `${source.toString('utf8', bounds[index - 1] ?? 0, bounds[index])}[${index}]`
+    text += source.toString('utf8', bounds.at(-1) ?? 0)
+    if (text.length > (shape.bytesMax ?? Infinity)) throw shape.tooLarge(source)
+    const sourceOf = (member: unknown): Buffer => {
+      if (member === null) return Buffer.from('null')
+      const [index] = member as [number]
+      return source.subarray(bounds[index], bounds[index + 1])
+    }
+    return { envelope: JSON.parse(text), sourceOf }
+  } catch (error) {
+    // The error must give a position in the source, not in the envelope.
+    if (error instanceof JsonFault || error instanceof SyntaxError) checkJson(source, shape.kind, shape.depth)
+    throw error
+  }
+}
+
+/** The start and the end of each sliced member's value. The envelope may still be malformed. */
+function findSlices(source: Buffer, shape: Envelope): number[] {
+  const bounds: number[] = []
+  const depthMax = JSON_DEPTH_MAX + shape.depth
+  let [position, depth, itemCount, stringCount] = [0, 0, 0, 0]
+  while (position < source.length) {
+    const byte = source[position]
+    if (byte !== QUOTE) {
+      position++
+      if (byte === CLOSE_BRACE || byte === CLOSE_BRACKET) depth--
+      else if (byte === OPEN_BRACE || byte === OPEN_BRACKET) depth++
+      else if (byte !== COMMA) continue
+      if (depth > depthMax) throw tooDeep(shape.kind, depthMax)
+      if (byte !== CLOSE_BRACE && byte !== CLOSE_BRACKET && ++itemCount > shape.itemsMax)
+        throw shape.tooLarge(source)
+      continue
+    }
+    // An item has at most two strings: a name and a value.
+    if (++stringCount > 2 * itemCount + 1) throw new JsonFault(position)
+    const nameStart = position
+    position = skipString(source, position)
+    if (depth !== shape.depth || !isName(source, nameStart, position, shape.sliced)) continue
+    const colon = skipBlank(source, position)
+    if (source[colon] !== COLON) continue
+    const start = skipBlank(source, colon + 1)
+    if (shape.isDeferred ? source[start] !== OPEN_BRACKET : startsWith(source, start, 'null')) continue
+    position = shape.isDeferred ? skipContainer(source, start) : endOfValue(source, start, JSON_DEPTH_MAX)
+    bounds.push(start, position)
+  }
+  return bounds
+}
+
+/** Whether the string from `start` to `end`, with its quotes, spells `name`. Each letter may be a `\u` escape. */
+function isName(source: Buffer, start: number, end: number, name: string): boolean {
+  const length = end - start - 2
+  if (length === name.length) return startsWith(source, start + 1, name)
+  if (length < name.length + 5 || length > name.length * 6) return false
+  for (let position = start; position < end; position++)
+    if (source[position] === BACKSLASH) return JSON.parse(source.toString('utf8', start, end)) === name
+  return false
+}
+
+/** `from` is the position of the opening quote. Returns the position after the closing quote, and checks nothing. */
+function skipString(source: Buffer, from: number): number {
+  let position = from + 1
+  for (;;) {
+    const shortEnd = Math.min(source.length, position + SHORT_STRING_BYTES)
+    while (position < shortEnd) {
+      const byte = source[position]
+      if (byte === QUOTE) return position + 1
+      position += byte === BACKSLASH ? 2 : 1
+    }
+    position = source.indexOf(QUOTE, position) + 1
+    if (position === 0) return source.length
+    let backslashes = 0
+    while (source[position - 2 - backslashes] === BACKSLASH) backslashes++
+    if (backslashes % 2 === 0) return position
+  }
+}
+
+/** The position after the first object or array from `from` on. It checks nothing. */
+function skipContainer(source: Buffer, from: number): number {
+  let depth = 0
+  let position = from
+  while (position < source.length) {
+    const byte = source[position]
+    if (byte === QUOTE) {
+      position = skipString(source, position)
+      continue
+    }
+    position++
+    if (byte === OPEN_BRACE || byte === OPEN_BRACKET) depth++
+    else if ((byte === CLOSE_BRACE || byte === CLOSE_BRACKET) && --depth === 0) return position
+  }
+  return position
+}
+
+function explain(source: Buffer, fault: JsonFault): string {
+  try {
+    if (source.length <= EXPLAINED_BYTES_MAX) JSON.parse(source.toString('utf8'))
+    return fault.message
+  } catch (error) {
+    return (error as SyntaxError).message
+  }
+}
+
+function subjectOf(kind: JsonSource): string {
+  return kind === 'line' ? 'The line' : 'The body'
+}
+
+function tooDeep(kind: JsonSource, depthMax: number): SynodError {
+  return new SynodError('malformed-json', `${subjectOf(kind)} nests deeper than ${depthMax} levels.`, {
+    hint: `A JSON value may nest ${JSON_DEPTH_MAX} levels. Flatten it, or store it as text.`,
+  })
+}
+
+function malformed(predicate: string, source: Buffer, kind: JsonSource): SynodError {
+  const hint = malformedJsonHint(source, kind, skipContainer(source, 0))
+  return new SynodError('malformed-json', `${subjectOf(kind)} ${predicate}.`, { hint })
+}

@@ -1,0 +1,210 @@
+import { isUtf8 } from 'node:buffer'
+import type { IncomingMessage } from 'node:http'
+
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { requireLevel, SynodError } from '../../../base/errors.ts'
+import type { RecordDraft, RecordHeader, TextOrBytes } from '../../../services/log/port/record.ts'
+import type { Query } from '../server/request.ts'
+import { checkJson, isJsonContainer, withoutBom } from './json-slices.ts'
+import { parseTimestamp } from './timestamp.ts'
+
+export const KEY_BYTES_MAX = 4_096
+export const RECORD_HEADERS_MAX = 64
+export const RECORD_HEADERS_BYTES_MAX = 8_192
+
+const HEADER_PREFIX = 'record-header-'
+const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}$/
+/** HTTP headers cannot contain control characters other than tab. */
+// eslint-disable-next-line no-control-regex
+const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
+const ASCII = /^[\t\u0020-\u007e]*$/
+const LONE_SURROGATE = /\p{Surrogate}/u
+/** The default of `curl -d`. It says nothing about the value. */
+const CURL_DEFAULT_TYPE = 'application/x-www-form-urlencoded'
+
+/** The content type, unless it is missing or is curl's default. */
+export function namedContentType(contentType: string | undefined): string | undefined {
+  if (contentType === undefined || contentType === '') return undefined
+  return contentType.trim().toLowerCase() === CURL_DEFAULT_TYPE ? undefined : contentType
+}
+
+export function isJsonType(contentType: string | undefined): boolean {
+  if (contentType === undefined || !/json/i.test(contentType)) return false
+  const essence = (contentType.split(';', 1)[0] ?? '').trim().toLowerCase()
+  return essence === 'application/json' || (essence.endsWith('+json') && essence.includes('/'))
+}
+
+/**
+ * A body is JSON if its content type says so, or if it has no type and is a JSON object or array. Otherwise it is text
+ * if it is valid UTF-8, else bytes. Errors: 'malformed-json' if the type is JSON and the body is not.
+ */
+export function valueOfBody(
+  body: Buffer,
+  contentType: string | undefined,
+): Pick<RecordDraft, 'form' | 'value'> {
+  const json = withoutBom(body)
+  if (isJsonType(contentType)) {
+    checkJson(json, 'value')
+    return { form: 'json', value: json }
+  }
+  if (contentType === undefined && isJsonContainer(json)) return { form: 'json', value: json }
+  return { form: isUtf8(body) ? 'text' : 'bytes', value: body }
+}
+
+/** The record of a request whose body is the value. Errors: 'invalid-parameter', 'malformed-json'. */
+export function draftFromRequest(request: IncomingMessage, body: Buffer, query: Query): RecordDraft {
+  const { headers } = request
+  const contentType = namedContentType(headers['content-type'])
+  const timestamp = headers['record-timestamp']
+  const timestampMs = typeof timestamp === 'string' ? parseTimestamp(timestamp) : undefined
+  if (timestamp !== undefined && timestampMs === undefined)
+    throw invalid(
+      `Record-Timestamp '${String(timestamp)}' is not an RFC 3339 time from 1970 to 9999.`,
+      'Write it as 2026-01-31T12:00:00.000Z.',
+    )
+  if ((headers['record-key'] ?? headers['record-key-base64']) !== undefined)
+    throw invalid('The key belongs in the query, not in a Record-Key header.', 'Use …/records?key=ada.')
+  // A '+' that was not percent-encoded arrives as a space.
+  const key = parseKey(query.get('key'), query.get('keyBase64')?.replaceAll(' ', '+'), invalid)
+  const { form, value } = valueOfBody(body, contentType)
+  return {
+    form,
+    key,
+    value,
+    contentType: contentType === undefined ? undefined : fromWire(contentType),
+    timestampMs,
+    headers: recordHeaders(request.rawHeaders),
+  }
+}
+
+function recordHeaders(rawHeaders: readonly string[]): readonly RecordHeader[] {
+  const pairs: RecordHeader[] = []
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const rawName = rawHeaders[index] ?? ''
+    if (rawName.length <= HEADER_PREFIX.length) continue
+    const name = rawName.toLowerCase()
+    if (name.startsWith(HEADER_PREFIX))
+      pairs.push([rawName.slice(HEADER_PREFIX.length), fromWire(rawHeaders[index + 1] ?? '')])
+    else if (name === 'record-headers-base64') pairs.push(...parseHeaderList(rawHeaders[index + 1] ?? ''))
+  }
+  checkHeaders(pairs, invalid)
+  return pairs
+}
+
+/** Parses `name=base64, name=base64`. Unlike Record-Header-*, this form passes through proxies unchanged. */
+function parseHeaderList(list: string): RecordHeader[] {
+  // One more than allowed is enough for the error.
+  return (list.match(/[^,\s]+/g) ?? []).slice(0, RECORD_HEADERS_MAX + 1).map((item) => {
+    const at = item.indexOf('=')
+    if (at === -1)
+      throw invalid(
+        `Record-Headers-Base64 has no value for '${item.slice(0, 80)}'.`,
+        'Write it as Trace=AP8=, id=AQ==.',
+      )
+    return [item.slice(0, at), parseBase64(item.slice(at + 1), invalid)]
+  })
+}
+
+/** Whether an HTTP header can contain the value. */
+export function isHeaderText(value: TextOrBytes): boolean {
+  return typeof value === 'string'
+    ? !CONTROL.test(value)
+    : isUtf8(value) && !CONTROL.test(asBuffer(value).toString())
+}
+
+/** Node decodes header bytes as Latin-1, but most clients send UTF-8. */
+function fromWire(text: string): string {
+  if (ASCII.test(text)) return text
+  const bytes = Buffer.from(text, 'latin1')
+  return isUtf8(bytes) ? bytes.toString('utf8') : text
+}
+
+/** Makes Node write a header value as UTF-8. */
+export function toWire(text: string): string {
+  return Buffer.from(text, 'utf8').toString('latin1')
+}
+
+export type MakeError = (detail: string, hint: string) => SynodError
+
+/** UTF-8 cannot encode a lone surrogate. Storing a replacement character would silently change the text. */
+export function checkUnicode(text: TextOrBytes, makeError: MakeError): void {
+  if (typeof text === 'string' && LONE_SURROGATE.test(text))
+    throw makeError(
+      'The text is not valid Unicode.',
+      'Remove the lone surrogate, or send the bytes as base64.',
+    )
+}
+
+/** Strict, because Node silently skips invalid characters. */
+export function parseBase64(text: string, makeError: MakeError): Buffer {
+  const bytes = Buffer.from(text, 'base64')
+  if (bytes.toString('base64') === text) return bytes
+  throw makeError(`'${text.slice(0, 40)}' is not base64.`, 'Use the standard alphabet, with padding.')
+}
+
+export function parseKey(
+  text: string | undefined,
+  base64: string | undefined,
+  makeError: MakeError,
+): TextOrBytes | undefined {
+  if (text !== undefined && base64 !== undefined)
+    throw makeError("A record has both 'key' and 'keyBase64'.", 'Give one of the two.')
+  const key = base64 === undefined ? text : parseBase64(base64, makeError)
+  if (key !== undefined) checkKey(key, makeError)
+  return key
+}
+
+export function checkKey(key: TextOrBytes, makeError: MakeError): void {
+  checkUnicode(key, makeError)
+  const byteCount = Buffer.byteLength(key)
+  if (byteCount > KEY_BYTES_MAX)
+    throw makeError(
+      `The key has ${byteCount} bytes.`,
+      `A key has at most ${KEY_BYTES_MAX} bytes: put the rest into the value.`,
+    )
+}
+
+export function checkHeaders(pairs: readonly RecordHeader[], makeError: MakeError): void {
+  if (pairs.length > RECORD_HEADERS_MAX)
+    throw makeError('The record has too many headers.', `A record has at most ${RECORD_HEADERS_MAX} headers.`)
+  let byteCount = 0
+  for (const [name, value] of pairs) {
+    if (!HEADER_NAME.test(name))
+      throw makeError(
+        `'${name.slice(0, 130)}' is not a valid header name.`,
+        'Use letters, digits and dashes, at most 128.',
+      )
+    checkUnicode(value, makeError)
+    byteCount += name.length + Buffer.byteLength(value)
+  }
+  if (byteCount > RECORD_HEADERS_BYTES_MAX)
+    throw makeError(
+      `The record's headers have ${byteCount} bytes.`,
+      `The limit is ${RECORD_HEADERS_BYTES_MAX} bytes for all headers together.`,
+    )
+}
+
+/** The size that `recordBytesMax` limits: key, value and headers. */
+export function draftBytes(draft: RecordDraft): number {
+  let byteCount = draft.value.byteLength + (draft.key === undefined ? 0 : Buffer.byteLength(draft.key))
+  for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value)
+  return byteCount
+}
+
+/**
+ * Brokers at feature level 1 cannot return binary keys and headers intact, and would compute a different
+ * `contentChecksum` for header names with capitals. Errors: 'upgrade-unfinished'.
+ */
+export function draftsAtLevel(level: number, drafts: readonly RecordDraft[]): readonly RecordDraft[] {
+  if (level >= 2) return drafts
+  return drafts.map((draft) => {
+    const { key, headers } = draft
+    if ((typeof key === 'object' && !isUtf8(key)) || !headers.every(([, value]) => isHeaderText(value)))
+      requireLevel(level, 2, 'A binary key or header')
+    return { ...draft, headers: headers.map(([name, value]) => [name.toLowerCase(), value]) }
+  })
+}
+
+function invalid(detail: string, hint: string): SynodError {
+  return new SynodError('invalid-parameter', detail, { hint })
+}

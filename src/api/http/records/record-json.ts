@@ -1,0 +1,112 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { escapeLineSeparators, onOneLine } from '../../../base/json-line.ts'
+import type { CommittedBatch, StoredRecord, TextOrBytes } from '../../../services/log/port/record.ts'
+import { timeText } from './timestamp.ts'
+
+/**
+ * Encodes a record as one line of JSON, without a line break. Absent fields are omitted. A JSON value appears byte for
+ * byte, except that line breaks between tokens become spaces and Unicode line separators are escaped.
+ */
+export function recordJson(topicName: string, partition: number, record: StoredRecord): string {
+  return lineOf(linePrefix(topicName, partition), record)
+}
+
+/** Replaces a record that is too large for its reader with its position, its size and the path to fetch it from. */
+export function recordReferenceJson(
+  topic: string,
+  partition: number,
+  { offset, timestampMs, value }: StoredRecord,
+): string {
+  const href = `/v1/topics/${topic}/partitions/${partition}/records/${offset}`
+  const timestamp = timeText(timestampMs)
+  return JSON.stringify({ topic, partition, offset, timestamp, omitted: true, size: value.byteLength, href })
+}
+
+/** One line per record, in offset order. */
+export function batchLines(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
+  const prefix = linePrefix(topicName, partition)
+  return batch.records.map((record) => lineOf(prefix, record))
+}
+
+/** Like `batchLines`, with each value's form and size instead of the value. Binary frames send values separately. */
+export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
+  const prefix = linePrefix(topicName, partition)
+  const appendedAt = `,"appendedAt":"${timeText(batch.appendedAtMs)}"`
+  return batch.records.map((record) => {
+    const time = record.timestampMs === batch.appendedAtMs ? '' : appendedAt
+    return lineOf(prefix, record, sizeMembers(record) + time + headerListMember(record))
+  })
+}
+
+/** A line of `batchHeads` for a record of a group, without `appendedAt` and `headerList`. */
+export function recordHeadJson(topicName: string, partition: number, record: StoredRecord): string {
+  return lineOf(linePrefix(topicName, partition), record, sizeMembers(record))
+}
+
+function linePrefix(topicName: string, partition: number): string {
+  return `{"topic":${JSON.stringify(topicName)},"partition":${partition},"offset":`
+}
+
+function lineOf(prefix: string, record: StoredRecord, value = valueMember(record)): string {
+  let line = `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
+  if (typeof record.key === 'string') line += `,"key":${JSON.stringify(record.key)}`
+  else if (record.key !== undefined) line += `,"keyBase64":"${base64Of(record.key)}"`
+  line += value
+  if (record.contentType !== undefined) line += `,"contentType":${JSON.stringify(record.contentType)}`
+  if (record.headers.length > 0) line += headerMembers(record.headers)
+  return escapeLineSeparators(`${line}}`)
+}
+
+function valueMember(record: StoredRecord): string {
+  const value = asBuffer(record.value)
+  switch (record.form) {
+    case 'json':
+      return `,"value":${onOneLine(value.toString('utf8'))}`
+    case 'text':
+      return `,"text":${JSON.stringify(value.toString('utf8'))}`
+    case 'bytes':
+      return `,"base64":"${value.toString('base64')}"`
+    case 'tombstone':
+      return ''
+  }
+}
+
+function sizeMembers({ form, value }: StoredRecord): string {
+  return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
+}
+
+/** Only for a record with a repeated name, whose values `headers` joins. */
+function headerListMember({ headers }: StoredRecord): string {
+  if (headers.length < 2 || new Set(headers.map(([name]) => name)).size === headers.length) return ''
+  const list = headers.map(([name, value]) => ({ name, base64: base64Of(value) }))
+  return `,"headerList":${JSON.stringify(list)}`
+}
+
+export function base64Of(field: TextOrBytes): string {
+  return Buffer.from(field).toString('base64')
+}
+
+/** Each name appears once, in `headers` or in `headersBase64`. Repeated values are joined with commas, as in HTTP. */
+function headerMembers(headers: StoredRecord['headers']): string {
+  const joined = new Map<string, TextOrBytes>()
+  for (const [name, value] of headers) {
+    const before = joined.get(name)
+    joined.set(name, before === undefined ? value : joinValues(before, value))
+  }
+  const text: string[] = []
+  const binary: string[] = []
+  for (const [name, value] of joined) {
+    if (typeof value === 'string') text.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`)
+    else binary.push(`${JSON.stringify(name)}:"${base64Of(value)}"`)
+  }
+  return objectMember('headers', text) + objectMember('headersBase64', binary)
+}
+
+function joinValues(first: TextOrBytes, second: TextOrBytes): TextOrBytes {
+  if (typeof first === 'string' && typeof second === 'string') return `${first}, ${second}`
+  return Buffer.concat([first, ', ', second].map((part) => Buffer.from(part)))
+}
+
+function objectMember(name: string, members: readonly string[]): string {
+  return members.length === 0 ? '' : `,"${name}":{${members.join(',')}}`
+}

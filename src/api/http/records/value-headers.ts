@@ -1,0 +1,42 @@
+import type { OutgoingHttpHeaders } from 'node:http'
+
+import type { RecordForm, StoredRecord } from '../../../services/log/port/record.ts'
+import { isHeaderText, toWire } from './record-draft.ts'
+import { base64Of } from './record-json.ts'
+import { timeText } from './timestamp.ts'
+
+const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
+  json: 'application/json',
+  text: 'text/plain; charset=utf-8',
+  bytes: 'application/octet-stream',
+  tombstone: 'application/octet-stream',
+}
+
+/** The headers of a response whose body is the value of this record. */
+export function valueHeaders(partition: number, record: StoredRecord): OutgoingHttpHeaders {
+  const headers: OutgoingHttpHeaders = {
+    'Record-Partition': String(partition),
+    'Record-Offset': String(record.offset),
+    'Record-Timestamp': timeText(record.timestampMs),
+    // A value may be untrusted HTML, which must not run in the broker's origin.
+    'Content-Security-Policy': "sandbox; default-src 'none'",
+  }
+  if (typeof record.key === 'string') headers['Record-Key'] = encodeURIComponent(record.key)
+  else if (record.key !== undefined) headers['Record-Key-Base64'] = base64Of(record.key)
+  if (record.form !== 'tombstone')
+    headers['Content-Type'] =
+      record.contentType === undefined ? TYPE_OF_FORM[record.form] : toWire(record.contentType)
+  // HTTP strips spaces around a value, so such a value is sent as base64.
+  // HTTP ignores the case of names, so names that differ only in case share the first spelling.
+  const named = new Map<string, string[]>()
+  const binary: string[] = []
+  for (const [name, value] of record.headers) {
+    const values = named.get(name.toLowerCase())
+    if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))
+      binary.push(`${name}=${base64Of(value)}`)
+    else if (values !== undefined) values.push(toWire(value))
+    else named.set(name.toLowerCase(), (headers[`Record-Header-${name}`] = [toWire(value)]))
+  }
+  if (binary.length > 0) headers['Record-Headers-Base64'] = binary.join(', ')
+  return headers
+}

@@ -1,0 +1,96 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+
+const RETRY_AFTER_MS = 1_000
+/** After a caller has reached the limit, only this share of it is available to that caller for `STRICT_MS`. */
+const STRICT_SHARE = 1 / 4
+const STRICT_MS = 5_000
+/**
+ * The bytes of other callers in the same group count with this weight. A single caller gets the whole limit. Callers that
+ * flood stop while there is still room for one that has less queued, and a group stays below 1.5 times the limit.
+ */
+const SAME_GROUP_WEIGHT = 2 / 3
+/** Lower, so that a group with any number of callers, such as the anonymous ones, leaves a tenth of the limit to others. */
+const OTHER_GROUPS_WEIGHT = 3 / 5
+
+type Caller = Pick<Holder, 'group' | 'caller'>
+
+/**
+ * Admission control for writes: limits the bytes that are waiting to be stored. Excess requests are rejected before
+ * their body is parsed, because under overload rejecting must be much cheaper than storing.
+ * Producers that wait for their responses stay below the limit. If it is reached, the producers are not waiting, and
+ * the queue would stay long. That adds latency and lowers throughput (queued data leaves the CPU caches), so the limit
+ * of that caller is reduced for a few seconds. A single large request does not trigger this.
+ */
+export class Admission {
+  readonly #bytesMax: number
+  readonly #nowMs: () => number
+  readonly #bytesByCaller = new Map<string, number>()
+  readonly #bytesByGroup = new Map<string, number>()
+  /** In the order of their ends. */
+  readonly #strictUntilMs = new Map<string, number>()
+  #bytes = 0
+  #count = 0
+
+  constructor(bytesMax: number, nowMs: () => number = () => performance.now()) {
+    this.#bytesMax = bytesMax
+    this.#nowMs = nowMs
+  }
+
+  /** A request larger than the limit is admitted if it is the only one. Errors: 'overloaded'. */
+  check({ group, caller }: Caller, byteCount: number): void {
+    const strictBytesMax = this.#bytesMax * STRICT_SHARE
+    if (this.#bytes === 0 || this.#bytes + byteCount <= strictBytesMax) return
+    const ownBytes = this.#bytesByCaller.get(caller) ?? 0
+    const isStrict = this.#isStrict(caller)
+    const groupBytes = this.#bytesByGroup.get(group) ?? 0
+    const othersBytes =
+      (groupBytes - ownBytes) * SAME_GROUP_WEIGHT + (this.#bytes - groupBytes) * OTHER_GROUPS_WEIGHT
+    const weighted = ownBytes + byteCount + othersBytes
+    if (weighted <= (isStrict ? strictBytesMax : this.#bytesMax)) return
+    // Rejections do not extend the strict period, so producers that fit the full limit get it back.
+    const isOneOfMany = ownBytes > 0 && byteCount <= strictBytesMax
+    if (!isStrict && isOneOfMany) this.#strictUntilMs.set(caller, this.#nowMs() + STRICT_MS)
+    throw new SynodError('overloaded', `The write queue is full (${this.#bytes} bytes).`, {
+      retryAfterMs: RETRY_AFTER_MS,
+    })
+  }
+
+  /** Returns a function to call when the write has finished. Errors: 'overloaded'. */
+  enter(caller: Caller, byteCount: number): () => void {
+    this.check(caller, byteCount)
+    this.#add(caller, byteCount)
+    this.#count++
+    return () => {
+      this.#add(caller, -byteCount)
+      this.#count--
+    }
+  }
+
+  /** At most one write is in progress. */
+  get isIdle(): boolean {
+    return this.#count <= 1
+  }
+
+  #add({ group, caller }: Caller, byteCount: number): void {
+    this.#bytes += byteCount
+    addTo(this.#bytesByCaller, caller, byteCount)
+    addTo(this.#bytesByGroup, group, byteCount)
+  }
+
+  #isStrict(caller: string): boolean {
+    if (this.#strictUntilMs.size === 0) return false
+    const nowMs = this.#nowMs()
+    for (const [other, untilMs] of this.#strictUntilMs) {
+      if (untilMs > nowMs) break
+      this.#strictUntilMs.delete(other)
+    }
+    return this.#strictUntilMs.has(caller)
+  }
+}
+
+function addTo(sums: Map<string, number>, name: string, amount: number): void {
+  const sum = (sums.get(name) ?? 0) + amount
+  if (sum === 0) sums.delete(name)
+  else sums.set(name, sum)
+}

@@ -1,0 +1,148 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import { SynodError } from '../../../base/errors.ts'
+import type { Meter } from '../../../services/access/limits/meter.ts'
+import type { Claim, Pool } from '../../../base/pools/pool.ts'
+import type { GatewayOptions } from '../options.ts'
+import { ClientGone, hasBody } from './request.ts'
+
+/** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
+export type BodyKind = 'record' | 'batch' | 'admin'
+
+export interface Body {
+  readonly bytes: Buffer
+  /** Release it when the body is no longer referenced. */
+  readonly claim: Claim
+}
+
+export interface BodyRequest {
+  readonly kind: BodyKind
+  readonly meter: Meter
+  /** The client waits for `100 Continue` before it sends. */
+  readonly awaitsContinue: boolean
+  /** Throws if the caller has lost its right since its headers arrived. */
+  readonly recheck: () => void
+}
+
+interface Reading {
+  readonly startedAtMs: number
+  byteCount: number
+  readonly recheck: () => void
+  readonly fail: (error: Error) => void
+}
+
+const NO_BYTES = Buffer.alloc(0)
+
+/**
+ * Buffers request bodies within limits on size, time and memory. A declared length is charged in full before the first byte is
+ * read, both to the pool and to the caller's rate, so a body that never ends costs its caller as much as one that does.
+ */
+export class BodyReader {
+  readonly #options: GatewayOptions
+  readonly #pool: Pool
+  /** Bounded by the connection limit. */
+  readonly #readings = new Map<IncomingMessage, Reading>()
+
+  constructor(options: GatewayOptions, pool: Pool) {
+    this.#options = options
+    this.#pool = pool
+  }
+
+  /** Errors: 'record-too-large', 'batch-too-large', 'request-timeout', 'overloaded', ClientGone, and those of `recheck`. */
+  read(
+    request: IncomingMessage,
+    response: ServerResponse,
+    { kind, meter, awaitsContinue, recheck }: BodyRequest,
+  ): Promise<Body> {
+    return new Promise((resolve, reject) => {
+      let buffer: Buffer = NO_BYTES
+      const settle = (): void => {
+        this.#readings.delete(request)
+        request.off('data', take).off('end', end).off('close', gone)
+      }
+      const fail = (error: Error): void => {
+        settle()
+        claim.release()
+        reject(error)
+      }
+      const claim = this.#pool.claim(meter.holder, fail)
+      const reading: Reading = { startedAtMs: performance.now(), byteCount: 0, recheck, fail }
+      /** Returns false after failing. */
+      const reserve = (byteCount: number): boolean => {
+        const more = byteCount - claim.amount
+        if (more <= 0) return true
+        const error =
+          this.#sizeError(kind, byteCount) ?? (claim.take(more) ? undefined : this.#pool.overloaded())
+        if (error !== undefined) fail(error)
+        else if (kind !== 'admin') meter.pay('produceBytesPerSecond', more)
+        return error === undefined
+      }
+      // Chunks are copied, because a list of one-byte chunks would take a hundred times the memory that is charged.
+      const take = (chunk: Buffer): void => {
+        const { byteCount } = reading
+        const total = byteCount + chunk.byteLength
+        if (!reserve(total)) return
+        reading.byteCount = total
+        if (byteCount === 0) return void (buffer = chunk)
+        if (total > buffer.byteLength) {
+          const larger = Buffer.allocUnsafe(Math.max(claim.amount, Math.ceil(byteCount * 1.5)))
+          larger.set(buffer.subarray(0, byteCount))
+          buffer = larger
+        }
+        buffer.set(chunk, byteCount)
+      }
+      const end = (): void => {
+        settle()
+        // `Admission` bounds the writes that are being stored. Other requests can wait long, and end with their connection.
+        if (kind === 'admin') claim.unpin(() => response.destroy())
+        else claim.pin()
+        const { byteCount } = reading
+        resolve({ bytes: byteCount === buffer.byteLength ? buffer : buffer.subarray(0, byteCount), claim })
+      }
+      const gone = (): void => fail(new ClientGone('The client went away before its body ended.'))
+      if (!hasBody(request)) return end()
+      if (!reserve(Number(request.headers['content-length'] ?? 0))) return
+      if (awaitsContinue) response.writeContinue()
+      this.#readings.set(request, reading)
+      request.on('data', take).on('end', end).on('close', gone)
+      // A request that was aborted before the listeners were added emits no more events.
+      if (request.destroyed && !request.readableEnded) gone()
+    })
+  }
+
+  /** Ends bodies that are too slow, or whose key was revoked. Call it about once per second. */
+  sweep(): void {
+    const nowMs = performance.now()
+    for (const reading of this.#readings.values()) {
+      try {
+        reading.recheck()
+        this.#checkSpeed(reading.byteCount, nowMs - reading.startedAtMs)
+      } catch (error) {
+        reading.fail(error as Error)
+      }
+    }
+  }
+
+  isReading(request: IncomingMessage): boolean {
+    return this.#readings.has(request)
+  }
+
+  #checkSpeed(byteCount: number, elapsedMs: number): void {
+    const { bodyTimeoutMs, bodyGraceMs, bodyBytesPerSecondMin } = this.#options
+    const isTooSlow = byteCount < ((elapsedMs - bodyGraceMs) / 1000) * bodyBytesPerSecondMin
+    if (elapsedMs < bodyTimeoutMs && !isTooSlow) return
+    const detail = `The body timed out: ${byteCount} bytes arrived in ${Math.round(elapsedMs)} ms.`
+    throw new SynodError('request-timeout', detail, {
+      hint: `Send the whole body within ${bodyTimeoutMs} ms and without long pauses.`,
+    })
+  }
+
+  #sizeError(kind: BodyKind, byteCount: number): SynodError | undefined {
+    const { recordBytesMax, requestBytesMax, adminBytesMax } = this.#options
+    const bodyBytesMax = kind === 'admin' ? adminBytesMax : requestBytesMax
+    const bytesMax = kind === 'record' ? Math.min(recordBytesMax, bodyBytesMax) : bodyBytesMax
+    if (byteCount <= bytesMax) return undefined
+    const code = kind === 'record' ? 'record-too-large' : 'batch-too-large'
+    return new SynodError(code, `The body is larger than ${bytesMax} bytes.`, { facts: { bytesMax } })
+  }
+}

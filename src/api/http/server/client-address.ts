@@ -1,0 +1,63 @@
+import type { IncomingMessage } from 'node:http'
+import { BlockList, isIP } from 'node:net'
+
+import { plainAddress } from '../../../base/pools/holder.ts'
+
+/** `BlockList.check` takes about a microsecond, so its results are cached. */
+const VERDICTS_MAX = 10_000
+
+/** Finds the address of a request's client, for the audit log and the limits of anonymous callers. It grants no rights. */
+export class ClientAddresses {
+  readonly #proxies = new BlockList()
+  readonly #hasProxies: boolean
+  readonly #verdicts = new Map<string, boolean>()
+
+  /** `trustedProxies` are valid addresses and networks, such as 10.0.0.0/8. */
+  constructor(trustedProxies: readonly string[]) {
+    this.#hasProxies = trustedProxies.length > 0
+    for (const proxy of trustedProxies) {
+      const [address = '', bits] = proxy.split('/')
+      if (bits === undefined) this.#proxies.addAddress(address, familyOf(address))
+      else this.#proxies.addSubnet(address, Number(bits), familyOf(address))
+    }
+  }
+
+  /**
+   * Each proxy appends the address of its own client to X-Forwarded-For. So the list is true from its end up to the first
+   * address that is not a trusted proxy, and the client may have made up the rest.
+   */
+  of({ socket, headers }: IncomingMessage): string {
+    let address = plainAddress(socket.remoteAddress ?? '')
+    const forwarded = this.#hasProxies ? headers['x-forwarded-for'] : undefined
+    if (typeof forwarded !== 'string') return address
+    for (const hop of forwarded.split(',').reverse()) {
+      if (!this.#isTrusted(address)) break
+      const earlier = plainAddress(withoutPort(hop.trim()))
+      if (isIP(earlier) === 0 || earlier.includes('%')) break
+      address = earlier
+    }
+    return address
+  }
+
+  /** Empty if the client reset the connection before the broker had looked. */
+  peerOf({ socket }: IncomingMessage): string {
+    return plainAddress(socket.remoteAddress ?? '')
+  }
+
+  #isTrusted(address: string): boolean {
+    let verdict = this.#verdicts.get(address)
+    if (verdict !== undefined) return verdict
+    if (this.#verdicts.size >= VERDICTS_MAX) this.#verdicts.clear()
+    verdict = this.#proxies.check(address, familyOf(address))
+    this.#verdicts.set(address, verdict)
+    return verdict
+  }
+}
+
+export function withoutPort(address: string): string {
+  return /^\[(.*)\]|^([\d.]+):\d+$/.exec(address)?.slice(1).join('') ?? address
+}
+
+function familyOf(address: string): 'ipv4' | 'ipv6' {
+  return address.includes(':') ? 'ipv6' : 'ipv4'
+}

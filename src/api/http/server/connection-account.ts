@@ -1,0 +1,162 @@
+import type { Socket } from 'node:net'
+
+import type { SynodError } from '../../../base/errors.ts'
+import type { Claim } from '../../../base/pools/pool.ts'
+import { disconnect } from '../../../base/listener/raw-socket.ts'
+import { turnOf, type Holder } from '../../../base/pools/holder.ts'
+import type { Pools } from './pools.ts'
+
+const BUFFER_BYTES_MAX = 1024 * 1024
+const CROWDED_BUFFER_BYTES_MAX = 64 * 1024
+/** The bookkeeping of Node and of this class for one buffered write. */
+const WRITE_OVERHEAD_BYTES = 200
+
+/**
+ * The connections that hold each batch or buffer. Only the first is charged, so a record that waits for 1,000 slow subscribers
+ * counts once.
+ */
+const sharers = new WeakMap<
+  object,
+  { readonly byteCount: number; readonly accounts: Set<ConnectionAccount> }
+>()
+
+/** Charges what one client connection holds to its caller, and ends the connection if a pool evicts any of it. */
+export class ConnectionAccount {
+  /** A WebSocket replaces it, to send a close code first. */
+  onEvicted: (error: SynodError) => void
+  readonly #socket: Socket
+  readonly #pools: Pools
+  /** The connection's place at its listener. */
+  readonly #place: Claim
+  readonly #backlog: Claim
+  #holder: Holder
+  /** How often this connection holds each object. */
+  #held: Map<object, number> | undefined
+  /** The writes since the socket was last empty: their buffers, their size, and the memory that they share with no other. */
+  #unsent: object[] = []
+  #unsentBytes = 0
+  #ownBytes = 0
+  #isEnded = false
+  readonly #evict = (error: SynodError): void => {
+    if (this.#isEnded) return
+    this.#isEnded = true
+    this.onEvicted(error)
+  }
+
+  constructor(socket: Socket, pools: Pools, place: Claim) {
+    this.#socket = socket
+    this.#pools = pools
+    this.#place = place
+    this.#holder = place.holder
+    this.#backlog = pools.backlogs.claim(place.holder, this.#evict)
+    this.onEvicted = () => disconnect(socket)
+  }
+
+  get holder(): Holder {
+    return this.#holder
+  }
+
+  /** The connection is closed or evicted, so work for it can stop. */
+  get isEnded(): boolean {
+    return this.#isEnded
+  }
+
+  get turn(): string {
+    return turnOf(this.#holder)
+  }
+
+  /** Bytes that `wrote` has charged. They count until the socket is empty, so a writer must wait for that at some point. */
+  get unsentBytes(): number {
+    return this.#unsentBytes
+  }
+
+  /** A writer waits while more than this is unsent. It is little while slow readers hold much of their pool. */
+  get bufferBytesMax(): number {
+    const { used, capacity } = this.#pools.backlogs
+    return used > capacity / 2 ? CROWDED_BUFFER_BYTES_MAX : BUFFER_BYTES_MAX
+  }
+
+  /** A connection belongs to the caller of its latest request. Until the first, it belongs to its address. */
+  identify(holder: Holder): void {
+    this.#holder = holder
+    this.#place.moveTo(holder)
+    this.#backlog.moveTo(holder)
+  }
+
+  /** An empty claim whose eviction ends this connection. */
+  claim(pool: keyof Pools): Claim {
+    return this.#pools[pool].claim(this.#holder, this.#evict)
+  }
+
+  /** Like `claim`, but holding `amount`. Errors: 'overloaded'. */
+  take(pool: keyof Pools, amount: number): Claim {
+    return this.#pools[pool].take(this.#holder, amount, this.#evict)
+  }
+
+  /** Adds to a claim of this connection, or ends the connection if the pool refuses. */
+  grow(claim: Claim, amount: number): void {
+    if (this.#isEnded) return
+    claim.moveTo(this.#holder)
+    if (!claim.take(amount)) this.#evict(claim.pool.overloaded())
+  }
+
+  /** Charges an object that waits for this client, until `drop` is called as often. */
+  hold(object: object, byteCount: number): void {
+    if (this.#isEnded) return
+    const held = (this.#held ??= new Map())
+    const count = held.get(object) ?? 0
+    held.set(object, count + 1)
+    if (count > 0) return
+    const others = sharers.get(object)
+    if (others !== undefined) return void others.accounts.add(this)
+    sharers.set(object, { byteCount, accounts: new Set([this]) })
+    this.grow(this.#backlog, byteCount)
+  }
+
+  drop(object: object): void {
+    const count = this.#held?.get(object)
+    if (count === undefined) return
+    if (count > 1) this.#held!.set(object, count - 1)
+    else this.#forget(object)
+  }
+
+  /** Call it after each write. It costs one comparison while the client keeps up. */
+  wrote(data: Uint8Array | string): void {
+    if (!this.#socket.writableNeedDrain) return
+    if (this.#unsentBytes === 0) this.#socket.prependOnceListener('drain', () => this.#onDrain())
+    const ownBytes = WRITE_OVERHEAD_BYTES + (typeof data === 'string' ? data.length : 0)
+    this.#unsentBytes += WRITE_OVERHEAD_BYTES + data.length
+    this.#ownBytes += ownBytes
+    this.grow(this.#backlog, ownBytes)
+    if (typeof data === 'string') return
+    // A view keeps its whole buffer in memory.
+    this.#unsent.push(data.buffer)
+    this.hold(data.buffer, data.buffer.byteLength)
+  }
+
+  /** Call it when the socket has closed. */
+  close(): void {
+    this.#isEnded = true
+    this.#unsent = []
+    this.#unsentBytes = 0
+    for (const object of this.#held?.keys() ?? []) this.#forget(object)
+    this.#backlog.release()
+  }
+
+  #onDrain(): void {
+    this.#backlog.give(this.#ownBytes)
+    this.#unsentBytes = this.#ownBytes = 0
+    for (const part of this.#unsent.splice(0)) this.drop(part)
+  }
+
+  #forget(object: object): void {
+    const { byteCount, accounts } = sharers.get(object)!
+    const [payer, heir] = accounts
+    this.#held!.delete(object)
+    accounts.delete(this)
+    if (payer !== this) return
+    this.#backlog.give(byteCount)
+    if (heir === undefined) sharers.delete(object)
+    else heir.grow(heir.#backlog, byteCount)
+  }
+}

@@ -1,0 +1,124 @@
+import type { IncomingMessage } from 'node:http'
+
+import { SynodError } from '../../../base/errors.ts'
+import { unknownNameHint, unknownWordHint } from '../../../base/did-you-mean.ts'
+
+export type Query = ReadonlyMap<string, string>
+
+const EMPTY: Query = new Map()
+
+/**
+ * Parameters that tools add automatically: cache busters (jQuery's `_`, the `r` of EventSource polyfills) and link
+ * tracking. Every endpoint ignores them, so the API must not use these names.
+ */
+const ADDED_BY_TOOLS =
+  /^(?:_[a-z]*|r|t|ts|cb|nocache|cachebust(?:er)?|evs_preamble|utm_\w+|fbclid|gclid)(?:=|$)/i
+/** Other spellings that EventSource polyfills use. */
+const ALIASES: ReadonlyMap<string, string> = new Map([['evs_last_event_id', 'lastEventId']])
+
+const GROUP_HINT =
+  'A consumer group needs acknowledgements. Use POST /v1/topics/{topic}/groups/{group}/next, or a WebSocket at ' +
+  '/v1/topics/{topic}/subscribe?group={group}.'
+
+/** The query string without the parameters that tools add. */
+export function withoutToolParameters(search: string): string {
+  if (search === '') return search
+  return search
+    .split('&')
+    .filter((part) => !ADDED_BY_TOOLS.test(part))
+    .join('&')
+}
+
+/** Parses a query string. Rejects unknown and repeated parameters, so that a typo cannot silently change the result. */
+export function parseQuery(search: string, known: readonly string[]): Query {
+  if (search === '') return EMPTY
+  const query = new Map<string, string>()
+  for (const part of search.split('&')) {
+    if (part === '' || ADDED_BY_TOOLS.test(part)) continue
+    const equals = part.indexOf('=')
+    const written = decode(equals === -1 ? part : part.slice(0, equals))
+    const name = ALIASES.get(written) ?? written
+    if (!known.includes(name))
+      throw new SynodError('unknown-parameter', `There is no parameter '${written}' here.`, {
+        hint: name === 'group' ? GROUP_HINT : unknownNameHint(name, known),
+      })
+    if (query.has(name))
+      throw new SynodError('invalid-parameter', `The parameter '${name}' appears twice.`, {
+        hint: `Send '${name}' once.`,
+      })
+    query.set(name, equals === -1 ? '' : decode(part.slice(equals + 1)))
+  }
+  return query
+}
+
+function decode(text: string): string {
+  if (!text.includes('%') && !text.includes('+')) return text
+  try {
+    return decodeURIComponent(text.replaceAll('+', ' '))
+  } catch {
+    throw new SynodError('invalid-parameter', `'${text}' is not percent-encoded UTF-8.`, {
+      hint: 'Write a literal percent sign as %25, or use curl -G --data-urlencode.',
+    })
+  }
+}
+
+/** An integer parameter, or undefined if it is absent. */
+export function wholeNumber(
+  query: Query,
+  name: string,
+  bounds: { readonly min: number; readonly max: number },
+): number | undefined {
+  const text = query.get(name)
+  if (text === undefined) return undefined
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
+  if (value >= bounds.min && value <= bounds.max) return value
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: `${name} must be an integer from ${bounds.min} to ${bounds.max}.`,
+  })
+}
+
+/** A duration (`20s`, `500ms`, or plain seconds) in milliseconds, or undefined if it is absent. */
+export function duration(query: Query, name: string, maxMs: number): number | undefined {
+  const text = query.get(name)
+  if (text === undefined) return undefined
+  const match = /^(\d{1,9})(ms|s)?$/.exec(text)
+  const valueMs = match === null ? Number.NaN : Number(match[1]) * (match[2] === 'ms' ? 1 : 1000)
+  if (valueMs <= maxMs) return valueMs
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: `${name} must be a duration of at most ${maxMs / 1000}s, such as ${name}=20s or ${name}=500ms.`,
+  })
+}
+
+/** One of `words`, or undefined if the parameter is absent. */
+export function choice<Word extends string>(
+  query: Query,
+  name: string,
+  words: readonly Word[],
+): Word | undefined {
+  const text = query.get(name)
+  if (text === undefined) return undefined
+  const word = words.find((candidate) => candidate === text)
+  if (word !== undefined) return word
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: unknownWordHint(name, text, words),
+  })
+}
+
+/** The client disconnected before its body was complete, so no response is needed. */
+export class ClientGone extends Error {
+  override readonly name = 'ClientGone'
+}
+
+export function hasBody(request: IncomingMessage): boolean {
+  const { headers } = request
+  return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
+}
+
+/** Errors: 'unsupported-media-type' for a compressed body. The gateway never decompresses. */
+export function checkEncoding({ headers }: IncomingMessage): void {
+  const encoding = headers['content-encoding'] ?? 'identity'
+  if (encoding.trim().toLowerCase() === 'identity') return
+  throw new SynodError('unsupported-media-type', `The body has the encoding '${encoding.slice(0, 100)}'.`, {
+    hint: 'Omit Content-Encoding. Decompress the body, or store it as is with Content-Type: application/gzip.',
+  })
+}

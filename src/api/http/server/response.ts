@@ -1,0 +1,220 @@
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+
+import { rawSocketOf } from '../../../base/listener/raw-socket.ts'
+import { escapeLineSeparators, jsonLine } from '../../../base/json-line.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { GatewayOptions } from '../options.ts'
+import type { Ports } from '../ports.ts'
+import { problemHeaders, type Problem } from '../problem.ts'
+import type { RequestContext } from './context.ts'
+import { AccountedResponse } from './http-connection.ts'
+import { choice, hasBody, type Query } from './request.ts'
+
+export interface FullResponse {
+  readonly status: number
+  readonly headers: OutgoingHttpHeaders
+  readonly body: string | Uint8Array
+}
+
+/** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
+function commonHeaders({ requestId, ports }: RequestContext): Record<string, string> {
+  return {
+    'Request-Id': requestId,
+    'Synod-Broker': String(ports.cluster.broker),
+    'X-Content-Type-Options': 'nosniff',
+    'Cache-Control': 'no-store',
+  }
+}
+
+export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
+  for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value)
+  // CORS does not stop another site from embedding a response. Only a GET can be embedded, so produces omit these.
+  response.setHeader('Cross-Origin-Resource-Policy', 'same-origin')
+  response.setHeader('X-Frame-Options', 'DENY')
+}
+
+/** Sends a produce response. It avoids `setHeader` and spreads, which each cost several percent of a leader's time. */
+export function sendProduced(
+  response: ServerResponse,
+  context: RequestContext,
+  { status, headers, body }: FullResponse & { readonly body: string },
+): void {
+  if (response.headersSent || response.destroyed) return
+  const all: OutgoingHttpHeaders = Object.assign(commonHeaders(context), headers)
+  all['Content-Type'] = 'application/json'
+  all['Content-Length'] = Buffer.byteLength(body)
+  response.writeHead(status, all).end(body)
+}
+
+/** Sends a complete response. For HEAD, Node omits the body. */
+export function sendResponse(response: ServerResponse, { status, headers, body }: FullResponse): void {
+  if (response.headersSent || response.destroyed) return
+  if (status === 204 || status === 304) {
+    response.writeHead(status, headers)
+    response.end()
+    return
+  }
+  const byteCount = typeof body === 'string' ? Buffer.byteLength(body) : body.byteLength
+  response.writeHead(status, { ...headers, 'Content-Length': byteCount })
+  response.end(body)
+}
+
+/** Charges a response until it is sent or the client disconnects, so that clients that never read cannot exhaust memory. Errors: 'overloaded'. */
+export function reserveUntilSent(
+  { account }: RequestContext,
+  response: ServerResponse,
+  byteCount: number,
+): void {
+  if (response.destroyed) return
+  const claim = account.take('responses', byteCount)
+  response.once('close', () => claim.release())
+  if (response instanceof AccountedResponse) response.account = undefined
+}
+
+export function sendJson(
+  response: ServerResponse,
+  status: number,
+  body: string,
+  headers: OutgoingHttpHeaders = {},
+): void {
+  sendResponse(response, { status, headers: { ...headers, 'Content-Type': 'application/json' }, body })
+}
+
+/**
+ * Sends a problem. If the request body is still arriving, it is discarded before the connection closes: closing with
+ * unread bytes resets the connection, and the client would lose the response. After a 503 or 429 the connection stays open if
+ * possible, because reconnects would add to the overload.
+ */
+export function sendProblem(
+  request: IncomingMessage,
+  response: ServerResponse,
+  problem: Problem,
+  limits: GatewayOptions,
+): void {
+  if (response.headersSent || response.destroyed) return
+  const body = escapeLineSeparators(JSON.stringify(problem))
+  const headers = problemHeaders(problem)
+  const isBodyComing = hasBody(request) && !request.complete
+  if (!isBodyComing) return sendResponse(response, { status: problem.status, headers, body })
+  response.writeHead(problem.status, {
+    ...headers,
+    'Content-Length': Buffer.byteLength(body),
+    ...(staysOpen(request, problem, limits) ? {} : { Connection: 'close' }),
+  })
+  response.write(body)
+  endAfterBody(request, response, limits)
+}
+
+/** Only a body of known length that will certainly be sent can be skipped to reach the next request. */
+function staysOpen(
+  { headers }: IncomingMessage,
+  { status }: Problem,
+  { lingerBytesMax }: GatewayOptions,
+): boolean {
+  return (
+    (status === 503 || status === 429) &&
+    Number(headers['content-length']) <= lingerBytesMax &&
+    headers.expect === undefined
+  )
+}
+
+/** Ends the response after discarding the request body. Closes the connection if the body exceeds the limits. */
+function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: GatewayOptions): void {
+  discardBody(request, limits, () => {
+    response.end()
+    if (!request.complete) request.socket.destroySoon()
+  })
+}
+
+/** Reads and drops the rest of a request's body, then calls `done`; earlier if a limit is reached. */
+function discardBody(request: IncomingMessage, limits: GatewayOptions, done: () => void): void {
+  if (request.readableEnded) return done()
+  let bytesLeft = limits.lingerBytesMax
+  const finish = (): void => {
+    clearTimeout(timer)
+    request.off('data', discard).off('end', finish).off('close', finish)
+    done()
+  }
+  const discard = (chunk: Buffer): void => {
+    bytesLeft -= chunk.byteLength
+    if (bytesLeft < 0) finish()
+  }
+  const timer = setTimeout(finish, limits.lingerMs)
+  request.on('data', discard).on('end', finish).on('close', finish)
+}
+
+/** `fetch` and some proxies drop buffered data when a connection aborts, so the problem line needs time to arrive. */
+const ABORT_DELAY_MS = 100
+
+/** The headers of a response that is written piece by piece: proxies must not cache, compress or buffer it. */
+export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'): OutgoingHttpHeaders {
+  return { 'Content-Type': type, 'Cache-Control': 'no-store, no-transform', 'X-Accel-Buffering': 'no' }
+}
+
+/**
+ * Fails an NDJSON response after status 200 was sent: writes the line `{"problem":…}`, then closes the connection
+ * without the final chunk. Even clients that do not parse the lines notice the failure.
+ */
+export function abortWithProblem(response: ServerResponse, problem: Problem, limits: GatewayOptions): void {
+  if (response.destroyed) return
+  const { socket } = response.req
+  // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
+  const abort = (): void =>
+    void (response.chunkedEncoding ? socket.destroy() : rawSocketOf(socket).resetAndDestroy())
+  const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
+  discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
+}
+
+interface RedirectRequest {
+  readonly query: Query
+  readonly topic: Topic
+  readonly partitions: Iterable<number>
+}
+
+/**
+ * For `redirect=true`: the request's URL on the broker that leads all its partitions. Undefined if that is this broker,
+ * or if there is no single known leader. Errors: 'invalid-parameter'.
+ */
+export function leaderAddress(
+  { log, cluster }: Pick<Ports, 'log' | 'cluster'>,
+  { query, topic, partitions }: RedirectRequest,
+  { path, search }: Pick<RequestContext, 'path' | 'search'>,
+): string | undefined {
+  if (choice(query, 'redirect', ['true', 'false']) !== 'true') return undefined
+  // The ticket is used up, so the other broker would reject the request.
+  if (query.get('ticket') !== undefined) return undefined
+  const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
+  const [leader] = leaders
+  if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined
+  const url = cluster.brokers().find(({ id }) => id === leader)?.publicUrl
+  return url === undefined ? undefined : `${url.replace(/\/$/, '')}${path}?${search}`
+}
+
+/** Redirects to `leaderAddress`. Returns false, without responding, if there is none. */
+export function redirected(
+  response: ServerResponse,
+  context: RequestContext,
+  requested: RedirectRequest,
+): boolean {
+  const location = leaderAddress(context.ports, requested, context)
+  if (location === undefined) return false
+  const headers = { ...commonHeaders(context), Location: location }
+  sendResponse(response, { status: 307, headers, body: '' })
+  return true
+}
+
+/** Like `redirected`, for a request whose body is still unread. The body is discarded. */
+export function redirectedUnread(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  requested: RedirectRequest,
+): boolean {
+  const location = leaderAddress(context.ports, requested, context)
+  if (location === undefined) return false
+  response.shouldKeepAlive = false
+  response.writeHead(307, { Location: location, 'Content-Length': 0 })
+  response.flushHeaders()
+  endAfterBody(request, response, context.options)
+  return true
+}

@@ -1,0 +1,187 @@
+import { invariant } from '../invariant.ts'
+/** The same bytes as a Buffer, without a copy. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
+
+/** Writes a safe integer as u64. */
+export function writeU64(buffer: Buffer, value: number, at: number): void {
+  invariant(Number.isSafeInteger(value) && value >= 0, 'A u64 must be a non-negative safe integer.', value)
+  buffer.writeUInt32BE(Math.floor(value / 2 ** 32), at)
+  buffer.writeUInt32BE(value % 2 ** 32, at + 4)
+}
+
+export function readU64(buffer: Buffer, at: number): number {
+  return buffer.readUInt32BE(at) * 2 ** 32 + buffer.readUInt32BE(at + 4)
+}
+
+/** The bytes are truncated or invalid. The transport closes the lane on which they arrived. */
+export class MalformedBytesError extends Error {
+  override readonly name = 'MalformedBytesError'
+}
+
+/** Reads big-endian values in sequence. Throws `MalformedBytesError` instead of reading past the end. */
+export class ByteReader {
+  readonly #bytes: Buffer
+  #position: number
+
+  constructor(bytes: Buffer, position = 0) {
+    this.#position = position
+    this.#bytes = bytes
+  }
+
+  get remaining(): number {
+    return this.#bytes.length - this.#position
+  }
+
+  u8(): number {
+    return this.#bytes.readUInt8(this.#advance(1))
+  }
+
+  u16(): number {
+    return this.#bytes.readUInt16BE(this.#advance(2))
+  }
+
+  u32(): number {
+    return this.#bytes.readUInt32BE(this.#advance(4))
+  }
+
+  /** Limited to safe integers. */
+  u64(): number {
+    const value = readU64(this.#bytes, this.#advance(8))
+    if (value > Number.MAX_SAFE_INTEGER) throw new MalformedBytesError('A number is above 2^53 - 1.')
+    return value
+  }
+
+  /** Reads `count` items. Allocates as it reads, so a corrupt count cannot exhaust memory. */
+  list<T>(count: number, read: (reader: ByteReader) => T): T[] {
+    const items: T[] = []
+    while (items.length < count) items.push(read(this))
+    return items
+  }
+
+  boolean(): boolean {
+    const value = this.u8()
+    if (value > 1) throw new MalformedBytesError(`A boolean must be 0 or 1, not ${value}.`)
+    return value === 1
+  }
+
+  /** A view, not a copy. */
+  bytes(length: number): Buffer {
+    const at = this.#advance(length)
+    return this.#bytes.subarray(at, at + length)
+  }
+
+  /** UTF-8 with a one-byte length prefix. */
+  shortText(): string {
+    return this.bytes(this.u8()).toString('utf8')
+  }
+
+  /** A view of the remaining bytes. */
+  rest(): Buffer {
+    return this.bytes(this.remaining)
+  }
+
+  expectEnd(): void {
+    if (this.remaining !== 0) throw new MalformedBytesError(`The data has ${this.remaining} trailing bytes.`)
+  }
+
+  #advance(length: number): number {
+    const at = this.#position
+    if (length > this.#bytes.length - at) {
+      throw new MalformedBytesError(`The data ends ${length - this.remaining} bytes too early.`)
+    }
+    this.#position = at + length
+    return at
+  }
+}
+
+/** Byte arrays of at least this size are referenced instead of copied. */
+const REFERENCE_BYTES_MIN = 4_096
+const BLOCK_BYTES = 256
+
+/**
+ * Writes big-endian values in sequence to a list of buffers. Large byte arrays are not copied, so the caller must not
+ * modify them while the list is in use.
+ */
+export class ByteWriter {
+  readonly #chunks: Buffer[] = []
+  #block: Buffer
+  /** The block's bytes before this position are already in `#chunks`. */
+  #start = 0
+  #position: number
+  #listedBytes = 0
+
+  /** Pass a buffer with enough room to write numbers into it in place. */
+  constructor(block: Buffer = Buffer.allocUnsafe(BLOCK_BYTES), position = 0) {
+    this.#block = block
+    this.#position = position
+  }
+
+  get byteLength(): number {
+    return this.#listedBytes + this.#position - this.#start
+  }
+
+  u8(value: number): void {
+    this.#position = this.#room(1).writeUInt8(value, this.#position)
+  }
+
+  u16(value: number): void {
+    this.#position = this.#room(2).writeUInt16BE(value, this.#position)
+  }
+
+  u32(value: number): void {
+    this.#position = this.#room(4).writeUInt32BE(value, this.#position)
+  }
+
+  u64(value: number): void {
+    writeU64(this.#room(8), value, this.#position)
+    this.#position += 8
+  }
+
+  boolean(value: boolean): void {
+    this.u8(value ? 1 : 0)
+  }
+
+  /** UTF-8 with a one-byte length prefix. */
+  shortText(value: string): void {
+    const bytes = Buffer.from(value, 'utf8')
+    invariant(bytes.length <= 0xff, 'A short text has at most 255 bytes.', bytes.length)
+    this.u8(bytes.length)
+    this.bytes(bytes)
+  }
+
+  bytes(value: Uint8Array): void {
+    if (value.length < REFERENCE_BYTES_MIN) {
+      this.#room(value.length).set(value, this.#position)
+      this.#position += value.length
+      return
+    }
+    this.#list()
+    this.#chunks.push(asBuffer(value))
+    this.#listedBytes += value.length
+  }
+
+  /** Returns the buffers in order. The writer must not be used afterwards. */
+  finish(): Buffer[] {
+    this.#list()
+    return this.#chunks
+  }
+
+  #room(length: number): Buffer {
+    if (this.#position + length > this.#block.length) {
+      this.#list()
+      this.#block = Buffer.allocUnsafe(Math.max(length, Math.min(this.#block.length * 4, 65_536)))
+      this.#start = 0
+      this.#position = 0
+    }
+    return this.#block
+  }
+
+  #list(): void {
+    if (this.#position === this.#start) return
+    this.#chunks.push(this.#block.subarray(this.#start, this.#position))
+    this.#listedBytes += this.#position - this.#start
+    this.#start = this.#position
+  }
+}

@@ -1,0 +1,170 @@
+import { describeDifferences, type ConfigProblem, type Difference } from './settings.ts'
+import { AUDIT_TOPIC, isInternalTopic, RESERVED_TOPIC_PREFIX } from './topic.ts'
+
+/** All error codes. `gateway/problem.ts` maps them to HTTP, and `/problems/{code}` documents each. */
+export const ERROR_CODES = [
+  'malformed-request',
+  'malformed-json',
+  'unknown-field',
+  'invalid-field',
+  'unknown-parameter',
+  'invalid-parameter',
+  'invalid-offset',
+  'invalid-cursor',
+  'unauthenticated',
+  'token-expired',
+  'forbidden',
+  'origin-not-allowed',
+  'producer-fenced',
+  'topic-not-found',
+  'partition-not-found',
+  'not-found',
+  'offset-trimmed',
+  'topic-deleted',
+  'method-not-allowed',
+  'not-acceptable',
+  'request-timeout',
+  'unsupported-media-type',
+  'upgrade-required',
+  'headers-too-large',
+  'topic-config-differs',
+  'sequence-gap',
+  'topic-closed',
+  'not-a-replica',
+  'reassignment-in-progress',
+  'would-lose-quorum',
+  'operation-ended',
+  'upgrade-unfinished',
+  'offset-mismatch',
+  'etag-mismatch',
+  'offset-out-of-range',
+  'record-too-large',
+  'batch-too-large',
+  'invalid-config',
+  'idempotency-key-reused',
+  'not-enough-brokers',
+  'topic-full',
+  'disk-full',
+  'no-leader',
+  'no-quorum',
+  'not-enough-in-sync',
+  'overloaded',
+  'issuer-unavailable',
+  'rate-limited',
+  'draining',
+  'internal',
+  'outcome-unknown',
+  'replica-behind',
+  'replica-damaged',
+  'partial-append',
+  'group-not-found',
+  'group-config-differs',
+  'member-fenced',
+  'too-many-groups',
+  'too-many-members',
+  'too-many-partitions',
+  'invalid-delivery',
+] as const
+
+export type ErrorCode = (typeof ERROR_CODES)[number]
+
+/** Details for the client, such as the offending value or the actual offset. Never secrets or internals. */
+export type ErrorFacts = Readonly<Record<string, unknown>>
+
+/**
+ * An expected error, which the gateway turns into a response. `detail` is one sentence that names the offending value.
+ * `hint` says what to try next, and `retryAfterMs` when a retry may succeed.
+ */
+export class SynodError extends Error {
+  override readonly name = 'SynodError'
+  readonly code: ErrorCode
+  readonly hint: string | undefined
+  readonly facts: ErrorFacts
+  readonly retryAfterMs: number | undefined
+
+  constructor(
+    code: ErrorCode,
+    detail: string,
+    more: {
+      hint?: string | undefined
+      facts?: ErrorFacts
+      retryAfterMs?: number | undefined
+      cause?: unknown
+    } = {},
+  ) {
+    super(detail, more.cause === undefined ? undefined : { cause: more.cause })
+    this.code = code
+    this.hint = more.hint
+    this.facts = more.facts ?? {}
+    this.retryAfterMs = more.retryAfterMs
+  }
+}
+
+export function configError({ field, detail, hint }: ConfigProblem): SynodError {
+  return new SynodError('invalid-config', detail, { hint, facts: { field } })
+}
+
+export function groupConfigDiffers(name: string, differences: readonly Difference[]): SynodError {
+  const detail = `Group '${name}' exists with different settings (${describeDifferences(differences)}).`
+  const isMode = differences.some(({ field }) => field === 'mode')
+  const hint = isMode
+    ? 'The mode of a group cannot change. Omit the mode, or use another group name.'
+    : undefined
+  return new SynodError('group-config-differs', detail, { hint, facts: { differences } })
+}
+
+/** Call this before a client creates, changes or writes to a topic. Errors: 'invalid-parameter'. */
+export function rejectInternalTopic(name: string): void {
+  if (!isInternalTopic(name)) return
+  if (name === AUDIT_TOPIC)
+    throw new SynodError('invalid-parameter', `The topic ${name} is read-only: only the brokers change it.`, {
+      hint: `Read it with: synod tail ${name} --from earliest`,
+    })
+  throw new SynodError(
+    'invalid-parameter',
+    `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
+    { hint: 'Choose another name.' },
+  )
+}
+
+/** Call this with `metadata.level` before proposing data that brokers below level `needed` cannot read. */
+export function requireLevel(active: number, needed: number, feature: string): void {
+  if (active >= needed) return
+  throw new SynodError(
+    'upgrade-unfinished',
+    `${feature} needs feature level ${needed}, but the cluster is at level ${active}.`,
+  )
+}
+
+/**
+ * The retry loops inside a broker:
+ * - `read`: the gateway repeats a read.
+ * - `append`: an ingest repeats an append.
+ * - `route`: the router looks for the leader again. It passes 'overloaded' on as backpressure, and it reports
+ *   'no-quorum' itself when its search has failed.
+ */
+type RetryLoop = 'read' | 'append' | 'route'
+
+/**
+ * Errors that usually clear within seconds, and the loops that wait for that. Each guarantees that nothing was stored.
+ * 'outcome-unknown' must never be listed: only a caller that knows that its write is idempotent may repeat it.
+ */
+const TRANSIENT: Partial<Record<ErrorCode, { retriedBy: readonly RetryLoop[]; isLeaderless?: true }>> = {
+  'no-leader': { retriedBy: ['read', 'append', 'route'], isLeaderless: true },
+  'no-quorum': { retriedBy: ['read', 'append'], isLeaderless: true },
+  overloaded: { retriedBy: ['read', 'append'] },
+  'not-enough-in-sync': { retriedBy: ['append', 'route'] },
+  // A write follows the leadership to another broker. A reader has to reconnect there.
+  draining: { retriedBy: ['append', 'route'] },
+  'replica-behind': { retriedBy: ['read'] },
+  'replica-damaged': { retriedBy: ['read'] },
+}
+
+export function isTransient(error: unknown, loop: RetryLoop): boolean {
+  return error instanceof SynodError && TRANSIENT[error.code]?.retriedBy.includes(loop) === true
+}
+
+/** Whether the broker found no leader or no majority. Another broker may still reach one. */
+export function isLeaderless(error: unknown): boolean {
+  return error instanceof SynodError && TRANSIENT[error.code]?.isLeaderless === true
+}

@@ -1,0 +1,109 @@
+import type { Server as HttpServer } from 'node:http'
+import { createServer, type Server, type Socket } from 'node:net'
+import { noteAccepted } from '../pools/fair-scheduler.ts'
+import { Pool, type Claim } from '../pools/pool.ts'
+import { plainAddress, strangerAt } from '../pools/holder.ts'
+import { invariant } from '../invariant.ts'
+import { disconnect, rawSocketOf } from './raw-socket.ts'
+import { ReadPace } from './read-pace.ts'
+import { TlsFront, type TlsFrontOptions } from './tls-front.ts'
+
+export interface ListenerOptions {
+  /** For metrics and logs. */
+  readonly name: 'public' | 'internal' | 'management'
+  /** Serves the plain and the decrypted connections. It must not listen itself. */
+  readonly http: HttpServer
+  /** Undefined for plain HTTP. */
+  readonly front: Omit<TlsFrontOptions, 'serve'> | undefined
+  /** Includes connections that are still in their handshake. */
+  readonly connectionsMax: number
+  /** Accepting a connection failed. The listener continues. */
+  onError(error: Error): void
+}
+
+/** The idle time after which TCP sends keep-alive probes. They detect clients that vanish while they wait. */
+const KEEP_ALIVE_PROBE_MS = 30_000
+/** Linux's default limit. A client that finds the backlog full tries again only after seconds. */
+const BACKLOG = 4_096
+const TCP_OPTIONS = {
+  allowHalfOpen: true,
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
+}
+
+/** One port of a broker, with or without TLS. */
+export class Listener {
+  readonly connections: Pool
+  readonly #options: ListenerOptions
+  readonly #tcp: Server
+  readonly #front: TlsFront | undefined
+  readonly #pace = new ReadPace()
+  readonly #places = new WeakMap<Socket, Claim>()
+
+  constructor(options: ListenerOptions) {
+    const { name, front, connectionsMax: capacity } = options
+    this.#options = options
+    this.#front = front && new TlsFront({ ...front, serve: (socket, http) => this.#serve(socket, http) })
+    this.connections = new Pool({
+      name: `${name}-connections`,
+      unit: 'connections',
+      capacity,
+      loser: 'oldest',
+    })
+    this.#tcp = createServer(TCP_OPTIONS, (socket) => this.#accept(socket))
+  }
+
+  #accept(socket: Socket): void {
+    noteAccepted()
+    const holder = strangerAt(plainAddress(socket.remoteAddress ?? ''))
+    const place = this.connections.claim(holder, () => socket.destroy())
+    if (!place.take(1)) return void socket.destroy()
+    this.#places.set(socket, place)
+    socket.once('close', () => place.release())
+    if (this.#front === undefined) this.#serve(socket)
+    else this.#front.accept(socket, holder.caller)
+  }
+
+  #serve(socket: Socket, http = this.#options.http): void {
+    const place = this.placeOf(socket)
+    place.unpin(() => disconnect(socket))
+    this.#pace.serve(socket, place, http)
+  }
+
+  /** A connection's claim. It is charged to the client's address until the server moves it to an identified caller. */
+  placeOf(socket: Socket): Claim {
+    const place = this.#places.get(rawSocketOf(socket))
+    invariant(place !== undefined, 'The listener has accepted the connection.')
+    return place
+  }
+
+  get port(): number {
+    const address = this.#tcp.address()
+    invariant(typeof address === 'object' && address !== null, 'The listener has a port while it listens.')
+    return address.port
+  }
+
+  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
+  listen({ host, port }: { readonly host: string; readonly port: number }): Promise<void> {
+    invariant(!this.#tcp.listening, 'A listener listens once.')
+    return new Promise((resolve, reject) => {
+      this.#tcp.once('error', reject)
+      this.#tcp.listen({ host, port, backlog: BACKLOG }, () => {
+        this.#tcp.off('error', reject).on('error', (error) => this.#options.onError(error))
+        // Without this event, the HTTP server checks no header timeout and cannot close its connections.
+        this.#options.http.emit('listening')
+        resolve()
+      })
+    })
+  }
+
+  /** Stops accepting, and closes idle connections and handshakes. Resolves when the caller has closed the others. */
+  close(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.#tcp.close(() => resolve()))
+    this.#pace.close()
+    this.#front?.close()
+    this.#options.http.close()
+    return closed
+  }
+}

@@ -1,0 +1,209 @@
+import type { Server } from 'node:http'
+import type { Socket } from 'node:net'
+import { FairQueue } from '../pools/fair-queue.ts'
+import type { Claim } from '../pools/pool.ts'
+import type { Holder } from '../pools/holder.ts'
+
+/** What Node's HTTP parser spends on a few bytes, in units of about two microseconds. */
+export const PARSER_WORK = { smallChunk: 1, manyHeaders: 2, pipelinedRequest: 8 } as const
+/** Each iteration of the event loop pays off this much of a group's debt. */
+const WORK_PER_ITERATION = 512
+/** A caller that adds to a larger debt has to wait. */
+const CALLER_DEBT_MAX = 8_192
+/** Beyond this, the whole group waits, because it can have any number of callers. */
+const GROUP_DEBT_MAX = 4 * CALLER_DEBT_MAX
+const DEBTORS_MAX = 10_000
+const USUAL_LINES_MAX = 256
+/** One socket read takes the memory of this many idle connections. */
+const BUFFER_PLACES = 6
+const WAITING_CHECK_MS = 1_000
+
+/** The parser's work for one group of callers. It exists until it is paid off and no connection waits. */
+interface Debt {
+  work: number
+  readonly debtors: Set<string>
+  readonly waiting: FairQueue<() => void>
+  /** How many connections continue next. Their cost is unknown until they are read, so it starts at one and doubles. */
+  window: number
+}
+
+interface Connection {
+  readonly place: Claim
+  /**
+   * The holder of the place as of the latest pause. A request can change the holder in the middle of a read. Charging the new
+   * one would leave the other connections of the old one unpaused, and each could do the same.
+   */
+  payer: Holder
+}
+
+const paceOf = new WeakMap<Socket, ReadPace>()
+
+/** Charges the parser's work to the caller of a connection. */
+export function chargeParser(socket: Socket, work: number): void {
+  paceOf.get(socket)?.charge(socket, work)
+}
+
+/** Call it when the socket leaves the HTTP parser. */
+export function endPace(socket: Socket): void {
+  paceOf.get(socket)?.forget(socket)
+}
+
+/** Calls back when the parser has had the chance to read what has arrived, unless the socket closes first. */
+export function afterReading(socket: Socket, call: () => void): void {
+  const isWaiting = (): boolean => paceOf.get(socket)?.isWaiting(socket) === true
+  if (isWaiting()) setTimeout(afterReading, WAITING_CHECK_MS, socket, call)
+  else if (!socket.destroyed) setImmediate(() => (isWaiting() ? afterReading(socket, call) : call()))
+}
+
+/**
+ * Spreads costly input over iterations of the event loop. Node parses all that has arrived at all connections before it runs a
+ * timer, and one socket read can hold 10,000 chunks or 2,000 requests. A thousand such reads would block the broker for 20 s.
+ */
+export class ReadPace {
+  readonly #connections = new Map<Socket, Connection>()
+  readonly #debts = new Map<string, Debt>()
+  /** For each connection that waits, the function that lets it continue. */
+  readonly #turns = new Map<Socket, () => void>()
+
+  /** Passes a new connection to an HTTP server, when its caller may be read. */
+  serve(socket: Socket, place: Claim, http: Server): void {
+    paceOf.set(socket, this)
+    const connection = { place, payer: place.holder }
+    this.#connections.set(socket, connection)
+    socket.once('close', () => this.#connections.delete(socket))
+    const start = (): void => {
+      http.emit('connection', socket)
+      chargeHeaders(socket)
+      socket.resume()
+    }
+    const debt = this.#debtOf(place.holder)
+    if (debt === undefined) return start()
+    // Many clients can share a debtor's address, so a usual request passes the queue. Its key then frees the connection.
+    const inspect = (first: Buffer): void => {
+      socket.pause().unshift(first)
+      if (!isUsual(first)) return void (place.take(BUFFER_PLACES) || socket.destroy())
+      this.#turns.get(socket)?.()
+      process.nextTick(() => this.#pauseIfOwing(socket, (connection.payer = place.holder)))
+    }
+    const onError = (): void => void socket.destroy()
+    socket.once('data', inspect).on('error', onError).resume()
+    this.#wait(socket, place.holder, debt, () => {
+      socket.off('data', inspect).off('error', onError)
+      place.give(place.amount - 1)
+      start()
+    })
+  }
+
+  isWaiting(socket: Socket): boolean {
+    return this.#turns.has(socket)
+  }
+
+  forget(socket: Socket): void {
+    this.#connections.delete(socket)
+    this.#turns.get(socket)?.()
+    // The HTTP server starts reading at this event, and will no longer listen when the stream emits it.
+    socket.emit('resume')
+  }
+
+  charge(socket: Socket, work: number): void {
+    const own = this.#connections.get(socket)
+    if (own === undefined || own.place.holder.isAdmin) return
+    const { group, caller } = own.payer
+    const debt = this.#debts.get(group) ?? this.#open(group)
+    debt.work += work
+    if (debt.work <= CALLER_DEBT_MAX || this.isWaiting(socket)) return
+    debt.window = 1
+    if (debt.debtors.size === DEBTORS_MAX) debt.debtors.clear()
+    debt.debtors.add(caller)
+    for (const [other, connection] of this.#connections) {
+      if (connection !== own) connection.payer = connection.place.holder
+      this.#pauseIfOwing(other, connection.payer)
+    }
+  }
+
+  /** Lets all connections continue, so that their server can close them. */
+  close(): void {
+    for (const turn of this.#turns.values()) turn()
+  }
+
+  #debtOf({ group, caller }: Holder): Debt | undefined {
+    const debt = this.#debts.get(group)
+    return debt !== undefined && (debt.work > GROUP_DEBT_MAX || debt.debtors.has(caller)) ? debt : undefined
+  }
+
+  #open(group: string): Debt {
+    const debt: Debt = { work: 0, debtors: new Set(), waiting: new FairQueue(), window: 1 }
+    // These iterations are short, so Node, which accepts one connection in each, keeps up with new clients.
+    const payOff = (): void => {
+      debt.work = Math.max(0, debt.work - WORK_PER_ITERATION)
+      if (debt.work === 0) {
+        if (debt.waiting.size === 0) return void this.#debts.delete(group)
+        for (let left = debt.window; left > 0 && debt.waiting.size > 0; left--) debt.waiting.shift()!()
+        debt.window *= 2
+      }
+      setImmediate(payOff)
+    }
+    setImmediate(payOff)
+    this.#debts.set(group, debt)
+    return debt
+  }
+
+  /** Node pauses and resumes the socket too, for backpressure. Its wish takes effect when the turn has come. */
+  #pauseIfOwing(socket: Socket, holder: Holder): void {
+    const debt = this.#debtOf(holder)
+    if (debt === undefined || this.isWaiting(socket) || !this.#connections.has(socket)) return
+    let isWanted = !socket.isPaused()
+    const pauseAgain = (): void => {
+      isWanted = true
+      // The HTTP server stops reading at this event, which a stream omits if it is paused already.
+      socket.pause().emit('pause')
+    }
+    socket.pause().on('resume', pauseAgain)
+    this.#wait(socket, holder, debt, () => {
+      socket.off('resume', pauseAgain)
+      // Node has paused the parser until the client reads, and data would trip an assertion. It resumes the socket itself.
+      if (isWanted && (socket as { _paused?: boolean })._paused !== true) socket.resume()
+    })
+  }
+
+  #wait(socket: Socket, { caller }: Holder, debt: Debt, onTurn: () => void): void {
+    const turn = (): void => {
+      debt.waiting.delete(turn)
+      this.#turns.delete(socket)
+      socket.off('close', turn)
+      if (!socket.destroyed) onTurn()
+    }
+    debt.waiting.add(caller, turn)
+    this.#turns.set(socket, turn)
+    socket.once('close', turn)
+  }
+}
+
+type Parser = Record<number, (...lines: unknown[]) => unknown> & {
+  readonly constructor: { readonly kOnHeaders?: number }
+  readonly socket: Socket
+}
+const chargingParsers = new WeakSet<Parser>()
+
+/**
+ * No public event reports headers that never end, and one read can hold 16,000. The parser passes them on in groups of 32 to a
+ * private callback, which this observes. Node reuses its parsers.
+ */
+function chargeHeaders(socket: Socket): void {
+  const { parser } = socket as { parser?: Parser | null }
+  const index = parser?.constructor.kOnHeaders
+  if (!parser || index === undefined || chargingParsers.has(parser)) return
+  chargingParsers.add(parser)
+  const onHeaders = parser[index]!
+  parser[index] = (...lines) => {
+    chargeParser(parser.socket, PARSER_WORK.manyHeaders)
+    return onHeaders.apply(parser, lines)
+  }
+}
+
+/** Each header, chunk and request has a line of its own, so the lines predict the parser's work. */
+function isUsual(bytes: Buffer): boolean {
+  for (let count = 0, at = -1; count <= USUAL_LINES_MAX; count++)
+    if ((at = bytes.indexOf('\r\n', at + 1)) === -1) return true
+  return false
+}

@@ -1,0 +1,72 @@
+import { invariant } from '../invariant.ts'
+import { FairQueue } from './fair-queue.ts'
+
+/** With this many waiting, the scheduler leaves some iterations without work, because Node accepts one connection in each. */
+const CROWD_SIZE = 8
+/** A crowd gives way to new connections for at most this long at a time. */
+const ACCEPTING_MS_MAX = 20
+
+let acceptedCount = 0
+
+/** Call it for each new connection. Others may wait behind it, and their callers cannot take turns until they are accepted. */
+export function noteAccepted(): void {
+  acceptedCount++
+}
+
+/**
+ * Spreads work over iterations of the event loop, so that heartbeats and produces do not wait behind a flood of it. Callers take
+ * turns. Pools must bound how many wait.
+ */
+export class FairScheduler {
+  readonly #budget: number
+  readonly #waiting = new FairQueue<{ readonly cost: number; readonly resolve: () => void }>()
+  #spent = 0
+  #isScheduled = false
+  #acceptedCount = 0
+  #acceptingSinceMs: number | undefined
+
+  /** `budget` is the cost of one iteration's work, in any unit. */
+  constructor(budget: number) {
+    invariant(budget > 0, 'The budget is positive.')
+    this.#budget = budget
+  }
+
+  /** Call it before the work. If it returns a promise, wait for it first. `turn` names the caller. */
+  enter(cost: number, turn: string): Promise<void> | undefined {
+    if (this.#waiting.size === 0 && this.#spent < this.#budget) {
+      this.#spent += cost
+      this.#schedule()
+      return undefined
+    }
+    return new Promise((resolve) => this.#waiting.add(turn, { cost, resolve }))
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    setImmediate(() => this.#next())
+  }
+
+  /** All pending immediates run before the loop polls its sockets, so each iteration admits only one budget of work. */
+  #next(): void {
+    this.#isScheduled = false
+    const isCrowded = this.#waiting.size >= CROWD_SIZE
+    if (isCrowded && this.#givesWay()) return this.#schedule()
+    this.#acceptingSinceMs = undefined
+    this.#spent = isCrowded ? Math.max(0, this.#spent - this.#budget) : 0
+    while (this.#spent < this.#budget) {
+      const waiting = this.#waiting.shift()
+      if (waiting === undefined) break
+      this.#spent += waiting.cost
+      waiting.resolve()
+    }
+    if (this.#spent > 0 || this.#waiting.size > 0) this.#schedule()
+  }
+
+  #givesWay(): boolean {
+    if (this.#acceptedCount === acceptedCount) return false
+    this.#acceptedCount = acceptedCount
+    const nowMs = performance.now()
+    return nowMs - (this.#acceptingSinceMs ??= nowMs) < ACCEPTING_MS_MAX
+  }
+}

@@ -1,0 +1,276 @@
+import { SynodError } from '../errors.ts'
+import { ANONYMOUS_GROUP, type Holder } from './holder.ts'
+import { invariant } from '../invariant.ts'
+
+/** One caller may hold this part of a pool. */
+const CALLER_SHARE = 3 / 4
+/** Only administrators may use the last part of a pool. */
+const ADMIN_ROOM = 1 / 16
+/** Anyone can be anonymous, so these callers lose until they hold only an eighth of what the largest other group holds. */
+const ANONYMOUS_WEIGHT = 8
+const RETRY_AFTER_MS = 1_000
+
+export interface PoolOptions {
+  /** For metrics and logs, such as `bodies`. */
+  readonly name: string
+  /** What the capacity counts, for messages: `bytes for request bodies`. */
+  readonly unit: string
+  readonly capacity: number
+  /**
+   * Which claim loses when the caller that asks is itself the largest holder. With `newest`, work that has begun can finish.
+   * `oldest` suits things that are old only if they are stuck or unused.
+   */
+  readonly loser: 'newest' | 'oldest'
+}
+
+/** What one request, connection or message holds of a pool. */
+export interface Claim {
+  readonly pool: Pool
+  readonly holder: Holder
+  readonly amount: number
+  /** Returns false, and takes nothing, if the holder may not have more. It may evict other claims first. */
+  take(amount: number): boolean
+  /** Gives back at most what the claim holds, so it is safe after an eviction. */
+  give(amount: number): void
+  /** Gives everything back. The claim can be used again. */
+  release(): void
+  /** The work can no longer be undone, so the claim is never evicted. Something else must bound such claims. */
+  pin(): void
+  /** Makes the claim evictable, or changes what its eviction does. */
+  unpin(onEvicted: (error: SynodError) => void): void
+  /** Moves the claim to another holder, as when a connection's caller is identified. It is evicted if it does not fit there. */
+  moveTo(holder: Holder): void
+}
+
+/** A group of callers, or one caller. It exists only while it holds something. */
+interface Account<Part> {
+  readonly name: string
+  amount: number
+  /** The claims that can be evicted. */
+  evictableCount: number
+  readonly parts: Part
+}
+type CallerAccount = Account<Set<PoolClaim>> & { readonly group: GroupAccount }
+type GroupAccount = Account<Map<string, CallerAccount>>
+
+/**
+ * A limited resource that all callers share: bytes, connections or places in a queue. Each caller holds a bounded share, and
+ * when the pool is full, its largest holder loses. DESIGN.md has the rules.
+ */
+export class Pool {
+  readonly name: string
+  readonly capacity: number
+  /** How many claims were evicted, and how many were refused more. */
+  readonly losses = { evicted: 0, refused: 0 }
+  /** The holder of the latest claim that was evicted or refused. */
+  latestLoser: Holder | undefined
+  readonly #options: PoolOptions
+  readonly #callerMax: number
+  readonly #othersMax: number
+  readonly #groups = new Map<string, GroupAccount>()
+  /** Bounded by the connection limit. */
+  readonly #waiting = new Set<() => void>()
+  #used = 0
+
+  constructor(options: PoolOptions) {
+    invariant(options.capacity > 0, 'A pool has a positive capacity.')
+    this.#options = options
+    this.name = options.name
+    this.capacity = options.capacity
+    this.#callerMax = Math.ceil(options.capacity * CALLER_SHARE)
+    this.#othersMax = Math.ceil(options.capacity * (1 - ADMIN_ROOM))
+  }
+
+  get used(): number {
+    return this.#used
+  }
+
+  /**
+   * An empty claim. `onEvicted` must end the work and drop what it holds; by then the claim is empty again. Without
+   * `onEvicted`, the claim is pinned.
+   */
+  claim(holder: Holder, onEvicted?: (error: SynodError) => void): Claim {
+    return new PoolClaim(this, holder, onEvicted)
+  }
+
+  /** A claim that holds `amount`. Errors: 'overloaded'. */
+  take(holder: Holder, amount: number, onEvicted?: (error: SynodError) => void): Claim {
+    const claim = this.claim(holder, onEvicted)
+    if (claim.take(amount)) return claim
+    throw this.overloaded()
+  }
+
+  /** The error for a caller whose claim was refused or evicted. */
+  overloaded(): SynodError {
+    return new SynodError(
+      'overloaded',
+      `This broker has ${this.capacity} ${this.#options.unit}, and this caller has used up its share.`,
+      {
+        hint: 'Finish or close other requests of this caller, then try again.',
+        facts: { pool: this.name },
+        retryAfterMs: RETRY_AFTER_MS,
+      },
+    )
+  }
+
+  /** Calls back once, when something is given back. Another caller may take it first. */
+  onRoom(call: () => void): void {
+    this.#waiting.add(call)
+  }
+
+  offRoom(call: () => void): void {
+    this.#waiting.delete(call)
+  }
+
+  /** For `PoolClaim` only. Evicts claims until `amount` fits, and returns false if the claim itself has to lose. */
+  makeRoom(claim: PoolClaim, amount: number): boolean {
+    const { holder } = claim
+    const usedMax = holder.isAdmin ? this.capacity : this.#othersMax
+    while (this.#used + amount > this.#callerMax) {
+      const group = this.#groups.get(holder.group)
+      const own = group?.parts.get(holder.caller)
+      // A caller's only claim may exceed the share. Otherwise a large record might never fit into a small pool.
+      const isAboveShare =
+        own !== undefined && own.amount > claim.amount && own.amount + amount > this.#callerMax
+      if (!isAboveShare && this.#used + amount <= usedMax) break
+      const victim =
+        claim.amount + amount > usedMax
+          ? undefined
+          : ((isAboveShare ? undefined : this.#claimOfLarger(group, own)) ?? this.#ownVictim(own, claim))
+      this.latestLoser = (victim ?? claim).holder
+      this.losses[victim === undefined ? 'refused' : 'evicted']++
+      if (victim === undefined) return false
+      victim.evict(this.overloaded())
+    }
+    return true
+  }
+
+  /** For `PoolClaim` only. Adds `amount`, which may be negative, to the claim and its accounts. */
+  book(claim: PoolClaim, amount: number): void {
+    const account = (claim.account ??= this.#open(claim.holder))
+    const { group } = account
+    claim.amount += amount
+    account.amount += amount
+    group.amount += amount
+    this.#used += amount
+    const isEvictable = claim.amount > 0 && claim.onEvicted !== undefined
+    if (isEvictable !== claim.isListed) {
+      claim.isListed = isEvictable
+      if (isEvictable) account.parts.add(claim)
+      else account.parts.delete(claim)
+      account.evictableCount += isEvictable ? 1 : -1
+      group.evictableCount += isEvictable ? 1 : -1
+    }
+    if (claim.amount === 0) claim.account = undefined
+    if (account.amount === 0) group.parts.delete(account.name)
+    if (group.amount === 0) this.#groups.delete(group.name)
+    if (amount < 0 && this.#waiting.size > 0) this.#wake()
+  }
+
+  #open({ group: groupName, caller }: Holder): CallerAccount {
+    let group = this.#groups.get(groupName)
+    if (group === undefined)
+      this.#groups.set(
+        groupName,
+        (group = { name: groupName, amount: 0, evictableCount: 0, parts: new Map() }),
+      )
+    let account = group.parts.get(caller)
+    if (account === undefined)
+      group.parts.set(
+        caller,
+        (account = { name: caller, amount: 0, evictableCount: 0, parts: new Set(), group }),
+      )
+    return account
+  }
+
+  /** The oldest claim of the largest caller in the largest group, unless that is the caller that asks. */
+  #claimOfLarger(group: GroupAccount | undefined, own: CallerAccount | undefined): PoolClaim | undefined {
+    const otherGroup = largest(this.#groups, group === undefined ? 0 : weightOf(group), weightOf)
+    const callers = (otherGroup ?? group)?.parts
+    const above = otherGroup === undefined ? (own?.amount ?? 0) : 0
+    const caller = callers === undefined ? undefined : largest(callers, above, ({ amount }) => amount)
+    return caller?.parts.values().next().value
+  }
+
+  #ownVictim(own: CallerAccount | undefined, claim: PoolClaim): PoolClaim | undefined {
+    const oldest = this.#options.loser === 'oldest' ? own?.parts.values().next().value : undefined
+    return oldest === claim ? undefined : oldest
+  }
+
+  #wake(): void {
+    const waiting = [...this.#waiting]
+    this.#waiting.clear()
+    for (const call of waiting) call()
+  }
+}
+
+function weightOf({ name, amount }: GroupAccount): number {
+  return name === ANONYMOUS_GROUP ? amount * ANONYMOUS_WEIGHT : amount
+}
+
+/** The largest account above `above` that has a claim to evict. Of equal ones, the oldest. */
+function largest<Found extends Account<unknown>>(
+  accounts: ReadonlyMap<string, Found>,
+  above: number,
+  sizeOf: (account: Found) => number,
+): Found | undefined {
+  let found: Found | undefined
+  let size = above
+  for (const account of accounts.values())
+    if (account.evictableCount > 0 && sizeOf(account) > size) size = sizeOf((found = account))
+  return found
+}
+
+class PoolClaim implements Claim {
+  readonly pool: Pool
+  holder: Holder
+  onEvicted: ((error: SynodError) => void) | undefined
+  amount = 0
+  account: CallerAccount | undefined
+  isListed = false
+
+  constructor(pool: Pool, holder: Holder, onEvicted: ((error: SynodError) => void) | undefined) {
+    this.pool = pool
+    this.holder = holder
+    this.onEvicted = onEvicted
+  }
+
+  take(amount: number): boolean {
+    invariant(amount >= 0, 'A claim takes no negative amount.')
+    if (amount === 0) return true
+    if (!this.pool.makeRoom(this, amount)) return false
+    this.pool.book(this, amount)
+    return true
+  }
+
+  give(amount: number): void {
+    if (amount > 0 && this.amount > 0) this.pool.book(this, -Math.min(amount, this.amount))
+  }
+
+  release(): void {
+    this.give(this.amount)
+  }
+
+  pin(): void {
+    this.onEvicted = undefined
+    if (this.isListed) this.pool.book(this, 0)
+  }
+
+  unpin(onEvicted: (error: SynodError) => void): void {
+    this.onEvicted = onEvicted
+    if (this.amount > 0) this.pool.book(this, 0)
+  }
+
+  moveTo(holder: Holder): void {
+    const { amount } = this
+    if (holder.caller === this.holder.caller && holder.group === this.holder.group) return
+    this.release()
+    this.holder = holder
+    if (!this.take(amount)) this.onEvicted?.(this.pool.overloaded())
+  }
+
+  evict(error: SynodError): void {
+    this.release()
+    this.onEvicted?.(error)
+  }
+}

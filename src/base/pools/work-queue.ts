@@ -1,0 +1,44 @@
+import type { Timeout } from '../time/waiters.ts'
+import { turnOf, type Holder } from './holder.ts'
+import { FairQueue } from './fair-queue.ts'
+import { Pool, type PoolOptions } from './pool.ts'
+
+/** Runs a few jobs at once. The others wait in a pool of `capacity` places, and their callers take turns. */
+export class WorkQueue {
+  readonly places: Pool
+  readonly #waiting = new FairQueue<() => void>()
+  #freeCount: number
+
+  constructor({ runningMax, ...places }: Omit<PoolOptions, 'loser'> & { readonly runningMax: number }) {
+    this.places = new Pool({ ...places, loser: 'newest' })
+    this.#freeCount = runningMax
+  }
+
+  /** Errors: those of the job, and 'overloaded' if it did not start. `timeout` limits only the wait. */
+  async run<Result>(holder: Holder, job: () => Promise<Result>, timeout?: Timeout): Promise<Result> {
+    if (this.#freeCount > 0) this.#freeCount--
+    else await this.#turn(holder, timeout)
+    try {
+      return await job()
+    } finally {
+      const next = this.#waiting.shift()
+      if (next === undefined) this.#freeCount++
+      else next()
+    }
+  }
+
+  #turn(holder: Holder, timeout: Timeout | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const leave = (error?: Error): void => {
+        this.#waiting.delete(leave)
+        place.release()
+        timer?.cancel()
+        if (error === undefined) resolve()
+        else reject(error)
+      }
+      const place = this.places.take(holder, 1, leave)
+      const timer = timeout?.clock.later(() => leave(timeout.error()), timeout.ms)
+      this.#waiting.add(turnOf(holder), leave)
+    })
+  }
+}

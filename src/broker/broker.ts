@@ -1,0 +1,360 @@
+import { randomUUID } from 'node:crypto'
+import { uptime } from 'node:os'
+import { join } from 'node:path'
+import { EventEmitter } from 'node:events'
+import { IncompatibleVersionError } from '../base/feature-level.ts'
+import { httpUrl } from '../base/http-url.ts'
+import type { BrokerId } from '../base/ids.ts'
+import { isLoopback } from '../base/loopback.ts'
+import { Composition } from './composition.ts'
+import { describeAccessMetrics, describeHealthMetrics, describeMetrics } from './metrics.ts'
+import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
+import { connectionsWithin, openFilesMax, connectionsInMemory } from './open-files.ts'
+import { findWorkingCluster } from './recovery/working-cluster.ts'
+import { BrokerSecrets, type SecretChange } from './secrets/broker-secrets.ts'
+import { describeSecretMetrics } from './secrets/metrics.ts'
+import type { BrokerConfig } from './config/config.ts'
+import { describeGroupMetrics } from '../services/groups/metrics.ts'
+import { READER_SCHEDULER } from '../api/http/follow/reader-scheduler.ts'
+import { Gateway } from '../api/http/gateway.ts'
+import type { Pool } from '../base/pools/pool.ts'
+import { ManagementServer } from '../api/http/management.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type DevSupervisor } from '../api/http/options.ts'
+import { createLogger, type Logger } from '../base/observability/logger.ts'
+import { createMetrics, type Metrics } from '../base/observability/metrics.ts'
+import { countStages, type Stages } from '../base/observability/stages.ts'
+import { SynodError } from '../base/errors.ts'
+import { sleep, SYSTEM_CLOCK } from '../base/time/clock.ts'
+import type { DamageReport } from '../replication/storage/log-store.ts'
+import { monitorController } from './monitors/controller-monitor.ts'
+import { monitorPools } from './monitors/pool-monitor.ts'
+import type { Ticker } from '../base/time/ticker.ts'
+import { openBrokerStore } from './open-store.ts'
+import { readText } from '../replication/storage/folder.ts'
+import { parseIdentity } from '../replication/storage/identity.ts'
+import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
+import type { LevelLogStore } from '../replication/storage/leveldb/level-log-store.ts'
+import type { Recovery, RecoveryRequest } from '../services/metadata/port/operation.ts'
+import { VERSION } from '../base/version.ts'
+
+/** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
+export interface RunningBroker {
+  readonly id: BrokerId
+  readonly publicUrl: string
+  readonly publicPort: number
+  readonly internalPort: number
+  /** Undefined without `management.port`. */
+  readonly managementPort: number | undefined
+  /** Resolves once the broker has registered with the controller. */
+  readonly ready: Promise<void>
+  stop(): Promise<void>
+  readonly done: Promise<void>
+  /** The cluster has removed this broker. It stops by itself, and must not be restarted with the same folder. */
+  readonly isRemoved: boolean
+}
+
+/**
+ * Starts a broker on this machine: a `Composition` on LevelDB, HTTP and the system clock, with a gateway and metrics.
+ * Resolves when it listens. Rejects with one sentence if a port is in use, or the folder is damaged or locked.
+ */
+export async function startBroker(config: BrokerConfig, dev?: DevSupervisor): Promise<RunningBroker> {
+  const broker = await Broker.open(config, dev)
+  try {
+    await broker.listen()
+  } catch (error) {
+    await broker.stop()
+    throw error
+  }
+  broker.join()
+  return broker
+}
+
+/**
+ * Runs a stopped broker for the length of an unsafe recovery. That needs no credentials, which a broker without a
+ * controller may be unable to check. Errors: those of `startBroker` and of `UnsafeRecovery.run`.
+ */
+export async function recoverUnsafely(config: BrokerConfig, request: RecoveryRequest): Promise<Recovery> {
+  // Opening a folder without a store would format it.
+  const identity = parseIdentity((await readText(join(config.dataFolder, 'store.json'))) ?? '')
+  if (identity === undefined || identity.clusterId === '')
+    throw new SynodError('not-found', `There is no store of a cluster in ${config.dataFolder}.`)
+  const broker = await Broker.open({ ...config, logLevel: 'error' }, undefined)
+  try {
+    await broker.listen()
+    broker.join()
+    return await broker.recover(request)
+  } finally {
+    await broker.stop()
+  }
+}
+
+/** These exist before the broker, because opening the store is asynchronous. */
+interface Parts {
+  readonly store: LevelLogStore
+  readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>
+  readonly secrets: BrokerSecrets
+  readonly logger: Logger
+  readonly auditLogger: Logger
+  readonly metrics: Metrics
+  readonly stages: Stages
+  readonly dev: DevSupervisor | undefined
+}
+
+class Broker implements RunningBroker {
+  readonly id: BrokerId
+  readonly ready: Promise<void>
+  readonly done: Promise<void>
+  readonly #config: BrokerConfig
+  readonly #secrets: BrokerSecrets
+  readonly #logger: Logger
+  readonly #metrics: Metrics
+  readonly #stages: Stages
+  readonly #composition: Composition
+  readonly #gateway: Gateway
+  readonly #management: ManagementServer
+  readonly #monitors: readonly Ticker[]
+  #publicPort = 0
+  managementPort: number | undefined
+  isRemoved = false
+  #stopping: Promise<void> | undefined
+  #markReady: () => void = () => {}
+  #markDone: (error?: unknown) => void = () => {}
+
+  static async open(config: BrokerConfig, dev: DevSupervisor | undefined): Promise<Broker> {
+    const storeEvents: Parts['storeEvents'] = new EventEmitter()
+    const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
+    const auditLogger = createLogger({ level: 'info', facts: { broker: config.brokerId } })
+    const secrets = new BrokerSecrets(config, auditLogger)
+    const metrics = createMetrics({ withProcess: true })
+    const stages = countStages(metrics)
+    const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
+    const warn = (sentence: string) => logger.warn({}, sentence)
+    const store = await openBrokerStore(config.dataFolder, {
+      hasPeers: seeds.length > 0,
+      expectedClusterId: config.clusterId,
+      canBeRebuilt: (clusterId) =>
+        findWorkingCluster({ ...bootstrapCalls(config, secrets), seeds, clusterId, warn }),
+      warn,
+      brokerId: config.brokerId,
+      onFailure: (error) => storeEvents.emit('failure', error),
+      onIdle: () => storeEvents.emit('idle'),
+      onSync: ({ durationMs }) => stages.journal(durationMs),
+      onWarning: warn,
+      onDamaged: (report) => storeEvents.emit('damage', report),
+    })
+    return new Broker(config, { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev })
+  }
+
+  constructor(
+    config: BrokerConfig,
+    { store, storeEvents, secrets, logger, auditLogger, metrics, stages, dev }: Parts,
+  ) {
+    this.id = config.brokerId
+    this.#config = config
+    this.#secrets = secrets
+    this.#logger = logger
+    this.#metrics = metrics
+    this.#stages = stages
+    this.ready = new Promise((resolve) => (this.#markReady = resolve))
+    this.done = new Promise((resolve, reject) => {
+      this.#markDone = (error) => (error === undefined ? resolve() : reject(asError(error)))
+    })
+    this.done.catch(() => {})
+    const bootId = randomUUID()
+    const transport = buildTransport(config, {
+      bootId,
+      clusterId: () => store.identity.clusterId,
+      logger,
+      secrets,
+    })
+    this.#composition = new Composition({
+      config,
+      store,
+      transport,
+      secrets: secrets.cluster,
+      describeTls: () => ({ encryption: secrets.encryption, certificates: secrets.expiries() }),
+      paceLoads: (byteCount) => READER_SCHEDULER.enter(byteCount, 'disk'),
+      bootstrapCalls: bootstrapCalls(config, secrets),
+      clock: SYSTEM_CLOCK,
+      wallMs: () => Date.now(),
+      uptimeMs: () => uptime() * 1_000,
+      bootId,
+      newId: randomUUID,
+      logger,
+      auditLogger,
+      stages,
+      publicUrl: () => this.publicUrl,
+      onRemoved: () => {
+        this.isRemoved = true
+        logger.info({}, 'The cluster removed this broker: it stops. Its data folder can be deleted.')
+        void this.stop()
+      },
+      onFatal: (error) => {
+        if (needsOperator(error)) logger.error({}, error.message)
+        else logger.error({ error }, 'The broker stops: it cannot go on safely.')
+        this.#markDone(error)
+      },
+    })
+    const { engine, damage } = this.#composition
+    storeEvents.on('failure', (error) => this.#composition.fail(error))
+    storeEvents.on('idle', () => this.#composition.writerIdle())
+    storeEvents.on('damage', (report) => damage.onDamage(report))
+    secrets.on('change', (change) => this.#secretsChanged(change))
+    this.#gateway = this.#buildGateway(dev)
+    this.#management = new ManagementServer({
+      health: () => this.#composition.ports.cluster.health(),
+      metrics: () => metrics.render(),
+      log: logger,
+    })
+    this.#monitors = [
+      monitorPools(() => this.#pools(transport), { ...engine, metrics }),
+      monitorController(this.#composition),
+    ]
+    this.#describeMetrics(transport)
+  }
+
+  #describeMetrics(transport: ReturnType<typeof buildTransport>): void {
+    const [metrics, { engine, disk }] = [this.#metrics, this.#composition]
+    describeSecretMetrics(metrics, this.#secrets)
+    describeMetrics(metrics, { engine, transport, disk })
+    describeHealthMetrics(metrics, this.#composition)
+    describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
+    describeGroupMetrics(metrics, () => this.#composition.control?.services.groups.coordinators.all() ?? [])
+  }
+
+  #pools(transport: { readonly pools: readonly Pool[] }): readonly Pool[] {
+    const { engine } = this.#composition
+    return [
+      ...this.#gateway.pools,
+      ...transport.pools,
+      ...engine.router.calls.shares.pools,
+      engine.readAhead.loads.places,
+      this.#management.connections,
+      ...(this.#composition.control?.services.access.pools ?? []),
+      ...(this.#composition.control?.services.groups.pools() ?? []),
+    ]
+  }
+
+  get publicPort(): number {
+    return this.#publicPort
+  }
+
+  get internalPort(): number {
+    return this.#composition.engine.transport.port
+  }
+
+  get publicUrl(): string {
+    const address = { host: this.#config.public.host, port: this.publicPort }
+    return this.#config.publicUrl ?? httpUrl(address, this.#secrets.tls.public !== undefined)
+  }
+
+  /** Opens all listeners first, so that a port conflict fails the start at once. */
+  async listen(): Promise<void> {
+    await this.#composition.listen()
+    const { port } = await this.#gateway.listen(this.#config.public)
+    this.#publicPort = port
+    const { management } = this.#config
+    if (management.port !== undefined)
+      this.managementPort = await this.#management.listen(management.host, management.port)
+    this.#secrets.start()
+    for (const monitor of this.#monitors) monitor.start()
+    warnOfPlaintext(this.#config, this.#secrets, this.#logger)
+  }
+
+  /** Joins the cluster in the background. */
+  join(): void {
+    this.#join().catch((error: unknown) => this.#composition.fail(error))
+  }
+
+  async recover(request: RecoveryRequest): Promise<Recovery> {
+    const composition = this.#composition
+    while (composition.control === undefined && !composition.isStopped) await sleep(SYSTEM_CLOCK, 20)
+    const stopped = this.done.then(() => {
+      throw new SynodError('not-found', 'The cluster has removed this broker.')
+    })
+    return composition.isStopped
+      ? stopped
+      : Promise.race([composition.ports.operations.recover(request), stopped])
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop()
+    return this.#stopping
+  }
+
+  async #stop(): Promise<void> {
+    this.#logger.info({}, 'The broker is shutting down.')
+    this.#secrets.stop()
+    for (const monitor of this.#monitors) monitor.stop()
+    await this.#composition.leave()
+    await this.#gateway.close({ drainMs: 1_000, writesMs: 3_000 })
+    await this.#composition.stop()
+    await this.#management.close()
+    this.#logger.info({}, 'The broker has stopped.')
+    this.#markDone()
+  }
+
+  async #join(): Promise<void> {
+    await this.#composition.join()
+    if (!this.#composition.isReady) return
+    const { clusterId } = this.#composition.ports.cluster
+    if (this.#composition.ports.cluster.health().ready)
+      this.#logger.info({ clusterId, url: this.publicUrl }, 'The broker is ready.')
+    if (this.#config.clusterId === undefined && !isLoopback(this.#config.public.host))
+      this.#logger.info(
+        {},
+        `Set clusterId to ${clusterId}, so that brokers without their data never form a new cluster.`,
+      )
+    this.#markReady()
+  }
+
+  #secretsChanged(change: SecretChange): void {
+    const { engine, control } = this.#composition
+    engine.audit.recordLogged(change)
+    if (change.event === 'cluster-secrets-changed') control?.services.access.changed({ hasNewSecrets: true })
+  }
+
+  #buildGateway(dev: DevSupervisor | undefined): Gateway {
+    const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
+      this.#config
+    const tls = this.#secrets.tls.public
+    return new Gateway(this.#composition.ports, {
+      dev,
+      autoCreateTopics,
+      autoCreateGroups,
+      console: this.#config.console,
+      allowedOrigins,
+      anyOriginTopics,
+      trustedProxies: this.#config.trustedProxies,
+      produceTimeoutMs,
+      inFlightBytesMax: memory.bodyBytesMax,
+      storingBytesMax: memory.storingBytesMax,
+      ingestBytesMax: memory.ingestBytesMax,
+      responseBytesMax: memory.responseBytesMax,
+      sessionUnfinishedBytesMax: memory.sessionBytesMax,
+      backlogBytesMax: memory.backlogBytesMax,
+      waitingRequestBytesMax: memory.waitingRequestBytesMax,
+      followedPartitionsMax: memory.followedPartitionsMax,
+      tls,
+      connectionsMax: Math.min(
+        DEFAULT_GATEWAY_OPTIONS.connectionsMax,
+        connectionsWithin(openFilesMax()),
+        connectionsInMemory(memory.connectionBytesMax, tls !== undefined),
+      ),
+      version: VERSION,
+      metrics: () => this.#metrics.render(),
+      stages: this.#stages,
+      traffic: this.#composition.engine.traffic,
+      log: this.#logger,
+    })
+  }
+}
+
+function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error))
+}
+
+/** These errors are not bugs, so a stack trace would only bury their message. */
+function needsOperator(error: unknown): error is Error {
+  return [IncompatibleVersionError, DamagedStoreError, DataFolderError].some((kind) => error instanceof kind)
+}

@@ -1,0 +1,249 @@
+import { readFileSync } from 'node:fs'
+import { parse as parseYaml } from 'yaml'
+import type { ZodError } from 'zod'
+import {
+  budgetWithin,
+  bytesOfSize,
+  MEMORY_BYTES_MIN,
+  memoryLimitBytes,
+  memoryShares,
+  sizeText,
+  type MemoryShares,
+} from './memory.ts'
+import { checkEncryption, checkPortsDiffer, checkTls } from './network-rules.ts'
+import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './schema.ts'
+import { firstOfEach, sentencesOfIssue, warningsOfVariable } from './sentences.ts'
+import { isNetwork, parseSeed, readSecrets, type Seed } from './values.ts'
+import { SynodError } from '../../base/errors.ts'
+import type { LevelRange } from '../../base/feature-level.ts'
+import { brokerId, type BrokerId } from '../../base/ids.ts'
+import { isLoopback } from '../../base/loopback.ts'
+
+/** Settings that are parsed or derived after validation. */
+interface DerivedSettings {
+  readonly brokerId: BrokerId
+  /** Empty for a single-broker cluster. */
+  readonly seeds: readonly Seed[]
+  /** As read at the start; a running broker follows `clusterSecretFile`. If empty, peers are not authenticated. */
+  readonly clusterSecrets: readonly Buffer[]
+  readonly memory: MemoryShares
+  /** Not settings: tests use them to imitate another version, and to trim logs, reload files and stop sampling early. */
+  readonly overrides?: {
+    readonly levels?: LevelRange
+    readonly checkpointEntries?: number
+    readonly reloadMs?: number
+    readonly groupIdleMs?: number
+  }
+}
+
+/** The validated configuration of one broker. config/schema.ts describes each setting. */
+export type BrokerConfig = Readonly<Omit<Settings, keyof DerivedSettings | 'clusterSecret'>> & DerivedSettings
+
+export type ConfigSource = 'flag' | 'environment' | 'file' | 'default'
+
+export interface ConfigInput {
+  /** A YAML or JSON file. */
+  readonly file: string | undefined
+  readonly env: Readonly<Record<string, string | undefined>>
+  /** By path: `{ 'public.port': '8080' }`. */
+  readonly flags: Readonly<Record<string, string | boolean | undefined>>
+  /** Default: the limit of this process's container. */
+  readonly memoryLimitBytes?: number
+}
+
+export interface LoadedConfig {
+  readonly config: BrokerConfig
+  /** The settings as they were given, for display. Includes secrets. */
+  readonly settings: Settings
+  /** Where each setting came from, by path. */
+  readonly sources: ReadonlyMap<string, ConfigSource>
+  /** What was ignored or changed, for the operator. */
+  readonly warnings: readonly string[]
+}
+
+/** For a Service named 'synod-public', Kubernetes sets SYNOD_PUBLIC_PORT to such an address in every pod. */
+const SERVICE_LINK = /^(tcp|udp|sctp):\/\/.*:\d+$/
+
+/**
+ * Loads a broker's settings. Precedence: flags, environment, file, defaults. Throws 'invalid-config' with one line per
+ * problem.
+ */
+export function loadConfig(input: ConfigInput): LoadedConfig {
+  const { raw, sources, problems, warnings } = gather(input)
+  const parsed = SCHEMA.safeParse(raw)
+  if (!parsed.success) problems.push(...sentencesOf(parsed.error, raw))
+  // A misspelled variable may be the cause of a problem.
+  if (parsed.data === undefined || problems.length > 0) throw invalid([...warnings, ...problems])
+  const limitBytes = input.memoryLimitBytes ?? memoryLimitBytes()
+  const settings = { ...parsed.data, memory: memoryWithin(limitBytes, parsed.data.memory) }
+  if (settings.memory !== parsed.data.memory && sources.get('memory') !== 'default')
+    warnings.push(
+      `memory ${parsed.data.memory} does not fit the container's limit of ${sizeText(limitBytes)}, so the broker uses ${settings.memory}. Lower the setting or raise the limit.`,
+    )
+  return { config: check(settings, warnings), settings, sources, warnings }
+}
+
+/** Lowers the setting instead of rejecting it, so that a broker still starts after its limit was reduced. */
+function memoryWithin(limitBytes: number, memory: string): string {
+  const budget = budgetWithin(limitBytes)
+  if (budget < MEMORY_BYTES_MIN)
+    throw invalid([
+      `The container's memory limit of ${sizeText(limitBytes)} is too low: a broker needs at least 160MiB.`,
+    ])
+  return (bytesOfSize(memory) ?? 0) > budget ? sizeText(budget) : memory
+}
+
+/**
+ * Loads only what a command needs to administer the broker on its machine. The other settings may be incomplete,
+ * because the broker may have received them as flags. Throws 'invalid-config'.
+ */
+export function loadAdminSettings(input: ConfigInput): Pick<BrokerConfig, 'public' | 'clusterSecrets'> {
+  const { raw } = gather(input)
+  const needed = SCHEMA.pick({ public: true, clusterSecret: true, clusterSecretFile: true })
+  const parsed = needed.strip().safeParse(raw)
+  if (!parsed.success) throw invalid(sentencesOf(parsed.error, raw))
+  const problems: string[] = []
+  const clusterSecrets = readSecrets(parsed.data, (problem) => problems.push(problem))
+  if (problems.length > 0) throw invalid(problems)
+  return { public: parsed.data.public, clusterSecrets }
+}
+
+function sentencesOf({ issues }: ZodError, raw: unknown): string[] {
+  return firstOfEach(issues).flatMap((issue) => sentencesOfIssue(issue, raw))
+}
+
+/** Merges the file, the environment and the flags, without validating the values. */
+function gather(input: ConfigInput) {
+  const fields = configFields()
+  const problems: string[] = []
+  const warnings: string[] = []
+  const sources = new Map<string, ConfigSource>(fields.map((field) => [field.path, 'default']))
+  const raw = input.file === undefined ? {} : readFile(input.file)
+
+  for (const { path } of fields) if (valueAt(raw, path) !== undefined) sources.set(path, 'file')
+  for (const [name, text] of Object.entries(input.env)) {
+    // Shells and containers use an empty variable to mean 'not set'.
+    if (!name.startsWith('SYNOD_') || text === undefined || text === '') continue
+    if (name.endsWith('_PORT') && SERVICE_LINK.test(text)) continue
+    const field = fields.find((each) => each.variable === name)
+    if (field !== undefined) {
+      setAt(raw, field.path, valueOfText(field.path, text))
+      sources.set(field.path, 'environment')
+    } else {
+      const known = fields.map((each) => each.variable)
+      warnings.push(...warningsOfVariable(name, known))
+    }
+  }
+  for (const [path, value] of Object.entries(input.flags)) {
+    if (value === undefined) continue
+    if (path === 'clusterSecret')
+      problems.push(
+        'A secret given as a flag is visible to every user of this machine: use clusterSecretFile.',
+      )
+    setAt(raw, path, typeof value === 'boolean' ? value : valueOfText(path, value))
+    sources.set(path, 'flag')
+  }
+  return { raw, sources, problems, warnings }
+}
+
+/** Checks the rules that involve several settings. */
+function check(settings: Settings, warnings: readonly string[]): BrokerConfig {
+  const problems: string[] = []
+  const report = (problem: string): void => void problems.push(problem)
+  const id = brokerId(settings.brokerId)
+  const seeds = settings.seeds.flatMap((text) => parseSeed(text, report))
+  const secrets = readSecrets(settings, report)
+  const isWild = (name: string): boolean => name === '0.0.0.0' || name === '::'
+
+  for (const [index, seed] of seeds.entries()) {
+    const before = seeds.slice(0, index)
+    if (before.some((each) => each.id === seed.id)) report(`Two seeds have the id ${seed.id}.`)
+    if (before.some((each) => each.host === seed.host && each.port === seed.port))
+      report(`Two seeds have the address ${seed.host}:${seed.port}.`)
+  }
+  const self = seeds.find((seed) => seed.id === id)
+  if (self !== undefined && !isLoopback(self.host) && isLoopback(settings.internal.host)) {
+    report(
+      `The seeds say that this broker is at ${self.host}, but internal.host ${settings.internal.host} cannot be reached from other machines.`,
+    )
+  }
+  if (isWild(settings.internal.host) && self === undefined) {
+    report(
+      `With internal.host ${settings.internal.host} peers cannot know the address: list this broker in seeds, or bind to one address.`,
+    )
+  }
+  if (isWild(settings.public.host) && settings.publicUrl === undefined) {
+    report(`With public.host ${settings.public.host} clients cannot know the address: set publicUrl.`)
+  }
+  if (!isLoopback(settings.public.host) && secrets.length === 0 && !settings.insecure) {
+    report(
+      `public.host ${settings.public.host} is open to other machines, so the broker needs a key, and only the cluster secret can create the first one: set clusterSecretFile.`,
+    )
+  }
+  if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {
+    report(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
+  }
+  for (const proxy of settings.trustedProxies.filter((text) => !isNetwork(text)))
+    report(`trustedProxies has '${proxy}', which is neither an IP address nor a network such as 10.1.0.0/16.`)
+  checkTls(settings, report)
+  checkEncryption(settings, secrets, report)
+  checkPortsDiffer(settings, report)
+  if (settings.suspectMs < 3 * settings.heartbeatMs) {
+    report(
+      `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,
+    )
+  }
+  const memoryBytes = bytesOfSize(settings.memory)
+  if (memoryBytes === undefined) report(`memory '${settings.memory}' is not a size such as 512MiB or 2GiB.`)
+  else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)
+  if (problems.length > 0) throw invalid([...warnings, ...problems])
+
+  const { clusterSecret: _text, ...rest } = settings
+  return {
+    ...rest,
+    brokerId: id,
+    seeds,
+    clusterSecrets: secrets,
+    memory: memoryShares(memoryBytes ?? MEMORY_BYTES_MIN),
+    publicUrl: settings.publicUrl?.replace(/\/+$/, ''),
+    failureDomain: settings.failureDomain === '' ? `broker-${id}` : settings.failureDomain,
+  }
+}
+
+/** Returns a new object that the caller may modify. */
+function readFile(file: string): Record<string, unknown> {
+  let content: unknown
+  try {
+    // YAML is a superset of JSON, so one parser reads both.
+    content = parseYaml(readFileSync(file, 'utf8'))
+  } catch (error) {
+    // The first line of a parser error ends with a colon, and a source excerpt follows.
+    const reason = error instanceof Error ? error.message.split('\n')[0]?.replace(/:$/, '') : String(error)
+    throw invalid([`The configuration file ${file} cannot be read: ${reason}.`])
+  }
+  if (content === null || content === undefined) return {}
+  if (typeof content !== 'object' || Array.isArray(content))
+    throw invalid([`The configuration file ${file} is not an object of settings.`])
+  return content as Record<string, unknown>
+}
+
+function setAt(settings: Record<string, unknown>, path: string, value: unknown): void {
+  const names = path.split('.')
+  const last = names.pop() ?? ''
+  let parent = settings
+  for (const name of names) {
+    const child = parent[name]
+    const isObject = typeof child === 'object' && child !== null && !Array.isArray(child)
+    const next = isObject ? (child as Record<string, unknown>) : {}
+    parent[name] = next
+    parent = next
+  }
+  parent[last] = value
+}
+
+function invalid(problems: readonly string[]): SynodError {
+  return new SynodError('invalid-config', problems.join('\n'), {
+    hint: 'See `synod serve --help` or docs/operations.md.',
+    facts: { problems },
+  })
+}

@@ -1,0 +1,80 @@
+import { isLoopback } from '../../base/loopback.ts'
+import type { Settings } from './schema.ts'
+import type { Report, Seed } from './values.ts'
+
+/** How a connection between brokers is protected: not at all, or by TLS with the cluster secret or with certificates. */
+export type Protection = 'plaintext' | 'secret' | 'certificates'
+
+export interface InternalNetwork {
+  /** Whether the broker and all its seeds are on loopback. */
+  readonly isLocal: boolean
+  readonly accepts: readonly Protection[]
+  /** A broker never tries another, because an attacker could provoke that. */
+  readonly connectsWith: Protection
+  /** The name by which other brokers connect to this one. Undefined for a single broker. */
+  readonly dialledHost: string | undefined
+}
+
+type Step = NonNullable<Settings['internal']['encryption']>
+
+/**
+ * `internal.encryption` leads from plaintext to the secret, and `internal.tls.mode` from there to certificates. Brokers
+ * that are one step apart can connect to each other, so a rolling restart can take a step in either direction.
+ */
+export function internalNetwork(config: {
+  readonly brokerId: number
+  readonly internal: Settings['internal']
+  readonly seeds: readonly Seed[]
+  readonly clusterSecrets: readonly Buffer[]
+}): InternalNetwork {
+  const { internal, seeds } = config
+  const isLocal = [internal, ...seeds].every(({ host }) => isLoopback(host))
+  const steps: [Protection, Step][] = [
+    ['secret', internal.encryption ?? (isLocal || config.clusterSecrets.length === 0 ? 'off' : 'require')],
+    ['certificates', internal.tls.certFile === undefined ? 'off' : internal.tls.mode],
+  ]
+  let accepts: Protection[] = ['plaintext']
+  let connectsWith: Protection = 'plaintext'
+  for (const [protection, step] of steps) {
+    if (step !== 'off') accepts = step === 'require' ? [protection] : [...accepts, protection]
+    if (step === 'prefer' || step === 'require') connectsWith = protection
+  }
+  const own = seeds.find(({ id }) => id === config.brokerId) ?? internal
+  return { isLocal, accepts, connectsWith, dialledHost: seeds.length === 0 ? undefined : own.host }
+}
+
+export function checkEncryption({ internal }: Settings, secrets: readonly Buffer[], report: Report): void {
+  if (secrets.length === 0 && (internal.encryption ?? 'off') !== 'off')
+    report(
+      `internal.encryption ${internal.encryption} encrypts with the cluster secret: set clusterSecretFile.`,
+    )
+}
+
+/** Checks that the TLS settings belong together. The broker checks the files when it starts. */
+export function checkTls(settings: Settings, report: Report): void {
+  for (const port of ['public', 'internal'] as const) {
+    const { tls } = settings[port]
+    const given = Object.keys(tls).filter((name) => name.endsWith('File'))
+    const missing = ['certFile', 'keyFile'].filter((name) => !given.includes(name))
+    if (given.length > 0 && missing.length > 0)
+      report(
+        `${port}.tls.${given[0]} also needs ${missing.map((name) => `${port}.tls.${name}`).join(' and ')}.`,
+      )
+  }
+  const { host, tls } = settings.public
+  if (!isLoopback(host) && tls.certFile === undefined && !settings.insecurePlaintext)
+    report(
+      `public.host ${host} is open to other machines without encryption: set public.tls (\`synod tls init\` creates the files), or insecurePlaintext if a proxy encrypts.`,
+    )
+}
+
+export function checkPortsDiffer(settings: Settings, report: Report): void {
+  const names = ['public', 'internal', 'management'] as const
+  for (const [index, name] of names.entries()) {
+    const { host, port = 0 } = settings[name]
+    const same = names
+      .slice(0, index)
+      .find((other) => settings[other].host === host && settings[other].port === port)
+    if (port !== 0 && same !== undefined) report(`${same}.port and ${name}.port are both ${port}.`)
+  }
+}

@@ -1,0 +1,94 @@
+import type { BrokerId } from '../../base/ids.ts'
+import { majority } from '../../base/majority.ts'
+import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
+
+/** While a clock is corrected, delayed heartbeats alone can move the time by a few seconds. */
+const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
+
+/**
+ * The time used to stamp records and to expire records and idempotency keys. It follows the local clock unless a
+ * majority of the cluster's clocks contradicts it, so that one wrong clock cannot delete new data.
+ */
+export class ClusterTime {
+  readonly own: SteadyClock
+  readonly #options: Clocks
+  /** The range of each peer's wall time minus the local monotonic time. Undefined until the peer's first reading. */
+  readonly #peers = new Map<BrokerId, { readonly min: number; readonly max: number } | undefined>()
+  #earliest = -Infinity
+  #latest = Infinity
+  /** This time minus the monotonic one at the last reading, and when that last changed abruptly. */
+  #offsetMs: number
+  #steadySinceMs: number
+
+  constructor(options: Clocks) {
+    this.#options = options
+    this.own = new SteadyClock(options)
+    this.#steadySinceMs = options.nowMs()
+    this.#offsetMs = this.ownMs - this.#steadySinceMs
+  }
+
+  /** Excludes this broker. Silent peers count towards the size of the majority, because their clocks may be right. */
+  setPeers(peers: readonly BrokerId[]): void {
+    for (const known of this.#peers.keys()) if (!peers.includes(known)) this.#peers.delete(known)
+    for (const peer of peers) if (!this.#peers.has(peer)) this.#peers.set(peer, undefined)
+    this.#setBounds()
+  }
+
+  /**
+   * Records a peer's clock reading, in epoch milliseconds, that was taken at most `ageMaxMs` ago. Without its age, a reading
+   * that waited in a buffer during a network failure would look like a clock that is behind.
+   */
+  heard(peer: BrokerId, wallMs: number, ageMaxMs: number): void {
+    if (!this.#peers.has(peer)) return
+    const min = wallMs - this.#options.nowMs()
+    this.#peers.set(peer, { min, max: min + ageMaxMs })
+    this.#setBounds()
+    if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
+    // A jump that brings this clock into line with the majority is a correction.
+    const rawMs = Math.round(this.#options.wallMs())
+    if (this.#within(rawMs) === rawMs) this.own.accept()
+  }
+
+  /** This broker's steady clock, epoch milliseconds. */
+  get ownMs(): number {
+    return this.own.nowMs()
+  }
+
+  /** The correction applied to the local clock; 0 unless a majority contradicts it. */
+  get correctionMs(): number {
+    const { ownMs } = this
+    return this.#within(ownMs) - ownMs
+  }
+
+  /** Epoch milliseconds. */
+  nowMs(): number {
+    const timeMs = this.#within(this.ownMs)
+    const monotonicMs = this.#options.nowMs()
+    const offsetMs = timeMs - monotonicMs
+    if (Math.abs(offsetMs - this.#offsetMs) > STEP_MS_MIN) this.#steadySinceMs = monotonicMs
+    this.#offsetMs = offsetMs
+    return timeMs
+  }
+
+  /** How much longer `nowMs` must run without a step before anything may be deleted by it; as of its last reading. */
+  get settlesInMs(): number {
+    return Math.max(0, this.#steadySinceMs + CLOCK_SETTLE_MS - this.#options.nowMs())
+  }
+
+  #within(ownMs: number): number {
+    const monotonicMs = this.#options.nowMs()
+    const earliestMs = this.#earliest + monotonicMs - CLOCK_TOLERANCE_MS
+    const latestMs = this.#latest + monotonicMs + CLOCK_TOLERANCE_MS
+    return Math.round(Math.min(Math.max(ownMs, earliestMs), latestMs))
+  }
+
+  /**
+   * If most clocks are right, every majority includes a right one, so the true time is within that majority's range.
+   */
+  #setBounds(): void {
+    const heard = [...this.#peers.values()].filter((range) => range !== undefined)
+    const quorum = majority(this.#peers.size + 1)
+    this.#earliest = heard.map(({ min }) => min).sort((a, b) => b - a)[quorum - 1] ?? -Infinity
+    this.#latest = heard.map(({ max }) => max).sort((a, b) => a - b)[quorum - 1] ?? Infinity
+  }
+}

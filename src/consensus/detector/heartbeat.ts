@@ -1,0 +1,54 @@
+import type { BrokerId, StoreId } from '../../base/ids.ts'
+
+/** The liveness part of a heartbeat (docs/protocol.md#leader-election). */
+export interface Pulse {
+  /** Random for each start of the process. */
+  readonly bootId: string
+  readonly sequence: number
+  /** The highest sequence received from the recipient, or 0. Proves that the link works in both directions. */
+  readonly acknowledged: number
+  /** The brokers that the sender has two-way links with. */
+  readonly heard: readonly BrokerId[]
+  readonly stalled: boolean
+  readonly draining: boolean
+  /** The sender's disk is nearly full. */
+  readonly full: boolean
+}
+
+/** A sighting: during the start `bootId`, this store reported its journal durable up to the LSN `walSeq`. */
+export interface SeenStore {
+  readonly storeId: StoreId
+  readonly bootId: string
+  readonly walSeq: number
+}
+
+/** One start of a store, and the last LSN that it recovered from the journal. */
+export interface StoreStart {
+  readonly bootId: string
+  readonly recovered: number
+}
+
+/** The part of a heartbeat that detects lost writes (docs/protocol.md#lost-writes). */
+export interface StoreReport {
+  readonly storeId: StoreId
+  /** The store's latest starts, ending with the current one. */
+  readonly starts: readonly StoreStart[]
+  /** Excludes pending writes, which would make every power cut look like a loss. */
+  readonly durableLsn: number
+  /** The sender's store has lost writes. It does not vote, and cannot confirm other stores. */
+  readonly isFenced: boolean
+  /**
+   * The response to the recipient's start `bootId`: the highest LSN that its store has lost, or 0. `bootId` is empty
+   * until the sender has heard from the recipient.
+   */
+  readonly view: { readonly bootId: string; readonly lost: number }
+  /** Some of the sender's sightings, gossiped so that they outlive the sender. */
+  readonly seen: readonly SeenStore[]
+}
+
+/** Sent to every peer every 100 ms, regardless of the number of groups. */
+export interface Heartbeat extends Pulse {
+  /** The sender's clock in epoch milliseconds; see `ClusterTime`. */
+  readonly wallMs: number
+  readonly store: StoreReport
+}

@@ -1,0 +1,71 @@
+import type { Slot } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import { compareBallots, sameBallot, type Ballot } from './ballot.ts'
+import type { Entry, Role } from './state.ts'
+
+/** The state that the invariants refer to. The labels I1 to I8 are defined in docs/protocol.md#invariants. */
+export interface Watched {
+  readonly promised: Ballot
+  readonly acceptedBallot: Ballot
+  readonly logStartSlot: Slot
+  readonly tailStart: Slot
+  readonly commit: Slot
+  readonly lastSlot: Slot
+  readonly role: Role
+  readonly ballot: Ballot
+  /** The end of the log that the leader adopted; undefined on other replicas. */
+  readonly adopted: Slot | undefined
+}
+
+/** I1, and the leader's part of I2 and I3. Cheap enough to run after every step in production. */
+export function assertStepInvariants(promisedBefore: Ballot, now: Watched): void {
+  invariant(compareBallots(now.promised, promisedBefore) >= 0, 'I1: the promise never decreases.')
+  invariant(
+    compareBallots(now.acceptedBallot, now.promised) <= 0,
+    'I1: the accepted ballot is not above the promise.',
+  )
+  invariant(now.logStartSlot - 1 <= now.commit, 'I1: nothing above commit is trimmed.')
+  invariant(now.commit <= now.lastSlot, 'I1: commit is not above the end of the log.')
+  invariant(now.tailStart <= now.commit, 'Uncommitted entries are in memory.')
+  if (now.role !== 'leader') return
+  invariant(sameBallot(now.promised, now.ballot), 'I2: a leader promised its own ballot and none higher.')
+  invariant(sameBallot(now.acceptedBallot, now.ballot), 'I3: a leader holds the log of its own ballot.')
+  invariant(
+    now.adopted !== undefined && now.lastSlot >= now.adopted,
+    'I3: a leader never loses what it adopted.',
+  )
+}
+
+export function assertOriginOrder(before: Pick<Entry, 'origin'>, entry: Entry): void {
+  invariant(compareBallots(before.origin, entry.origin) <= 0, 'I8: origins never decrease along a log.')
+}
+
+/** Compares the chain values of a slot that both this replica and another one know to be chosen. */
+export function assertSameChosen(own: number, learned: number | undefined): void {
+  invariant(own === learned, 'I4: a slot that is chosen in two places has one chain value.')
+}
+
+export function assertApplyOrder(appliedThrough: number, entries: readonly Entry[]): void {
+  invariant(entries[0]?.slot === appliedThrough + 1, 'I7: entries are applied in slot order, each once.')
+}
+
+/** `differed`: a learned entry contradicted a local one, which is the only reason to drop the entries above it. */
+export function assertLearned(
+  before: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
+  now: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
+  differed: boolean,
+): void {
+  invariant(
+    sameBallot(before.acceptedBallot, now.acceptedBallot),
+    'I5: learning does not change the accepted ballot.',
+  )
+  invariant(
+    differed || now.lastSlot >= before.lastSlot,
+    'I5: entries above learned ones are kept while the chains agree.',
+  )
+}
+
+/** A ballot's commit index applies only to that ballot's log. Another log may hold different entries in those slots. */
+export function assertCommitBallot(accepted: Ballot, evidence: Ballot): void {
+  invariant(sameBallot(accepted, evidence), 'I6: commit moves at the accepted ballot, or by chosen entries.')
+}

@@ -1,0 +1,170 @@
+import type { BrokerId, Replica, Slot } from '../../base/ids.ts'
+import type { Ballot } from './ballot.ts'
+import type { Promised } from './messages.ts'
+import type { Checkpoint, Configuration, Entry } from './state.ts'
+
+/** A pre-vote in progress (docs/protocol.md#leader-election). */
+export interface PreVoteRound {
+  readonly attempt: number
+  readonly granted: Set<BrokerId>
+  readonly rejected: Set<BrokerId>
+  readonly deadlineMs: number
+}
+
+/** Phase 1 in progress (docs/protocol.md#prepare). */
+export interface Candidacy {
+  readonly ballot: Ballot
+  /** The persist of the candidate's own promise. Prepares wait for it, and the promise counts only afterwards. */
+  readonly persistId: number
+  /** The candidate's log as described in its Prepares. */
+  readonly accepted: Ballot
+  readonly lastSlot: Slot
+  readonly commit: Slot
+  isOwnPromiseDurable: boolean
+  /** Other voters' promises that count towards the majority. */
+  readonly promises: Map<BrokerId, Promised>
+  /** Promises that do not count. Their senders are synchronized after the election. */
+  readonly uncounted: Map<BrokerId, Promised>
+  retransmitAtMs: number
+  readonly deadlineMs: number
+}
+
+/**
+ * - `preparing`: the leader waits for the voter's promise.
+ * - `syncing`: an AcceptSync is in flight.
+ * - `pulling`: the voter is too far behind and fetches chosen entries itself.
+ * - `synced`: the voter holds this ballot's log and receives Accepts.
+ */
+export type PeerState = 'preparing' | 'syncing' | 'pulling' | 'synced'
+
+/** The leader's replication state for one other voter. */
+export interface Peer {
+  readonly broker: BrokerId
+  state: PeerState
+  /** The last slot at which its log is known to match the leader's before AcceptSync (docs/protocol.md#accept). */
+  base: Slot
+  /** The last slot that it has durably accepted at this ballot. */
+  accepted: Slot
+  /** The last slot sent to it. */
+  next: Slot
+  /** The highest commit index sent to it. */
+  sentCommit: Slot
+  /** Unacknowledged Accepts, oldest first. Limited by windowMessagesMax and windowBytesMax. */
+  readonly inflight: { readonly end: Slot; readonly bytes: number }[]
+  inflightBytes: number
+  /** When it last made progress or was sent a request. */
+  activeAtMs: number
+  /** The last slot that the leader has sent to it more than once, or -1. */
+  resentSlot: number
+  /** It has sent a PrepareRequest since the last SyncRequired. */
+  hasCaughtUp: boolean
+  isInSync: boolean
+}
+
+/** A linearizable read that waits for a probe (docs/protocol.md#reads). */
+export interface WaitingRead {
+  readonly token: number
+  /** The commit index when the read arrived. */
+  readonly slot: Slot
+  readonly arrivedAtMs: number
+}
+
+/** `probed` reads belong to the probe in flight. `waiting` reads arrived after it was sent. */
+export interface Reads {
+  waiting: WaitingRead[]
+  probed: WaitingRead[]
+  /** The id of the probe in flight, or 0. */
+  readId: number
+  readonly acknowledged: Set<BrokerId>
+  retryAtMs: number
+}
+
+/** When a range of slots was chosen. Used to estimate a voter's lag in time. */
+export interface ChosenMark {
+  readonly firstSlot: number
+  readonly atMs: number
+}
+
+/** A leader transfer in progress (docs/protocol.md#leader-transfer). */
+export interface Transfer {
+  readonly to: BrokerId
+  readonly id: number
+  readonly deadlineMs: number
+  /** Until this time the leader also waits for the other in-sync replicas. NEVER afterwards. */
+  waitForAllUntilMs: number
+  /** The `lastSlot` of the TransferNow; undefined until that is sent. */
+  sentLastSlot: Slot | undefined
+}
+
+export interface Leadership {
+  readonly ballot: Ballot
+  /** The end of the log adopted in phase 1. Linearizable reads are rejected until it is chosen. */
+  readonly adopted: Slot
+  /** The best log of phase 1, used to compute each follower's base (docs/protocol.md#accept). */
+  readonly bestAccepted: Ballot
+  readonly bestLastSlot: Slot
+  readonly peers: readonly Peer[]
+  /** The last slot that the leader itself has durably accepted at this ballot. */
+  ownAccepted: Slot
+  /** The leader's pending writes, oldest first. */
+  readonly ownWrites: { readonly persistId: number; readonly lastSlot: Slot }[]
+  marks: ChosenMark[]
+  /** The entries of the latest Accept, reused for other followers at the same position. */
+  lastBatch:
+    { readonly after: number; readonly entries: readonly Entry[]; readonly bytes: number } | undefined
+  readonly reads: Reads
+  /** Proposals are rejected while this is set. */
+  transfer: Transfer | undefined
+  learnAtMs: number
+  idleAtMs: number
+  retransmitAtMs: number
+  quorumLossAtMs: number
+  undecidedAtMs: number
+}
+
+/** A non-voting replica and the commit index that it last reported. */
+export interface Learner {
+  readonly replica: Replica
+  commit: number
+}
+
+/** Facts about the previous configuration that decide which voter campaigns first. */
+export interface Activation {
+  readonly formerVoters: readonly BrokerId[]
+  readonly formerLeader: BrokerId | undefined
+}
+
+/** A reconfiguration request whose outcome is not known yet. */
+export interface ReconfigureRequest {
+  readonly token: number
+  readonly number: number
+  readonly voters: readonly Replica[]
+}
+
+/** A catch-up in progress (docs/protocol.md#synchronize). */
+export interface Pull {
+  from: BrokerId
+  /** The commit index to reach. */
+  target: number
+  /** The leader sent SyncRequired and expects a PrepareRequest at the end. */
+  readonly isRequired: boolean
+  /** A request timed out, and there has been no progress since. */
+  isUnanswered: boolean
+  retryAtMs: number
+}
+
+/** A TRIM entry that waits for its checkpoint. By the time that arrives, the entry may have left memory. */
+export interface OpenMark {
+  readonly slot: Slot
+  readonly chain: number
+  readonly configuration: Configuration
+  /** See `Trim.upTo`. */
+  readonly upTo: number
+}
+
+/** A checkpoint that is being received part by part. */
+export interface IncomingCheckpoint {
+  readonly from: BrokerId
+  readonly checkpoint: Checkpoint
+  readonly parts: Uint8Array[]
+}

@@ -1,0 +1,31 @@
+import type { BrokerId } from '../../base/ids.ts'
+
+/** How many elections a replica remembers. */
+export const LEADERSHIPS_MAX = 16
+
+export const LEADERSHIP_REASONS = [
+  'created',
+  'failure',
+  'shutdown',
+  'transfer',
+  'stepped-down',
+  'reconfiguration',
+  'restart',
+] as const
+
+/** Why a group elected a leader. `leadershipShape` in the gateway explains each reason. */
+export type LeadershipReason = (typeof LEADERSHIP_REASONS)[number]
+
+/** The beginning of one leader's term, as one replica saw it. */
+export interface Leadership {
+  readonly ballot: string
+  readonly leader: BrokerId
+  readonly previous: BrokerId | undefined
+  readonly reason: LeadershipReason
+  /** In epoch milliseconds. */
+  readonly sinceMs: number
+  /** How long the group had no leader. After a failure, it counts from the last message of the previous leader. */
+  readonly leaderlessMs: number | undefined
+  /** The leader's own account is exact. A follower's is late if the follower was cut off during the election. */
+  readonly seenBy: BrokerId
+}

@@ -1,0 +1,27 @@
+import type { GroupId, Slot } from '../base/ids.ts'
+
+/** A summary of the log that a replica has applied. Replicas with equal positions hold the same data. */
+export interface AppliedPosition {
+  readonly group: GroupId
+  /** The last applied slot. */
+  readonly slot: Slot
+  /** The running checksum (u32) of all entries up to that slot. */
+  readonly chain: number
+  /** The offset after that slot; 0 in a group that holds no records. */
+  readonly nextOffset: number
+}
+
+/**
+ * - `probe`: the sender's current position.
+ * - `reply`: the same, in response to a probe from a replica that is behind.
+ * - `ack`: the sender's position at the slot that it was probed with.
+ */
+export type DigestKind = 'probe' | 'reply' | 'ack'
+
+/** One message of a consistency check: positions of groups that both brokers host. */
+export interface Digest {
+  readonly kind: DigestKind
+  readonly positions: readonly AppliedPosition[]
+}
+
+export const DIGEST_POSITIONS_MAX = 64

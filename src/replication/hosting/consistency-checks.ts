@@ -1,0 +1,292 @@
+import type { Clock, Timer } from '../../base/time/clock.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import { DIGEST_POSITIONS_MAX, type Digest, type DigestKind, type AppliedPosition } from '../digest.ts'
+import type { BrokerId, GroupId, Slot } from '../../base/ids.ts'
+import { InvariantError } from '../../base/invariant.ts'
+import type { Paxos } from '../../consensus/paxos/paxos.ts'
+import { majority } from '../../base/majority.ts'
+import { describeDifference, isSamePosition, type Difference } from './difference.ts'
+
+/** How often groups with new entries are compared. */
+export const EXCHANGE_MS = 10_000
+/** Every nth exchange also repeats unacknowledged probes. */
+export const FULL_EXCHANGE_EVERY = 3
+/** Responses to one broker are batched for this long. */
+const BATCH_MS = 50
+/** After a difference, this broker stops unless a majority confirms its data within this many rechecks. */
+export const RECHECKS_MAX = 5
+export const RECHECK_MS = 250
+
+export interface ComparedReplica {
+  readonly group: GroupId
+  readonly paxos: Pick<Paxos, 'commit' | 'chainAt' | 'configuration'>
+  /** Can be below the commit index for a moment after startup. */
+  readonly position: AppliedPosition
+  onCommitHint(from: BrokerId, commit: Slot): void
+}
+
+export interface ConsistencyCheckOptions {
+  readonly self: BrokerId
+  readonly clock: Pick<Clock, 'later'>
+  readonly exchangeMs?: number
+  replicas(): Iterable<ComparedReplica>
+  replica(group: GroupId): ComparedReplica | undefined
+  isAlive(broker: BrokerId): boolean
+  send(to: BrokerId, digest: Digest): void
+  /** A peer differs from the majority and must stop. Called once per peer and group. */
+  error(sentence: string): void
+  /** No majority confirms this broker's data, so it must stop. */
+  fatal(error: Error): void
+}
+
+/** The state of the comparison with one other voter of one group. */
+interface Pair {
+  readonly broker: BrokerId
+  /** The highest slot at which both replicas matched, or 0. */
+  agreed: number
+  /** The last position that was sent and is not acknowledged yet. */
+  sent: AppliedPosition | undefined
+  /** The peer's position, if it is ahead. It is compared once its slot is applied here. */
+  awaited: AppliedPosition | undefined
+  isReported: boolean
+}
+
+interface GroupChecks {
+  /** The applied slot at the previous exchange. */
+  applied: number
+  readonly pairs: Map<BrokerId, Pair>
+}
+
+interface Dispute extends Difference {
+  rechecksLeft: number
+  timer: Timer
+}
+
+/**
+ * Compares this broker's replicas with the other voters (I4 and I7 in docs/protocol.md#invariants), and notifies
+ * replicas that are behind. Only `applied` may be called while a replica is in the middle of a step. Memory is bounded
+ * by the hosted groups and their voters.
+ */
+export class ConsistencyChecks {
+  readonly #options: ConsistencyCheckOptions
+  readonly #groups = new Map<GroupId, GroupChecks>()
+  readonly #outbox = new Map<BrokerId, Map<DigestKind, AppliedPosition[]>>()
+  readonly #disputes = new Map<GroupId, Dispute>()
+  readonly #ticker: Ticker
+  #batchTimer: Timer | undefined
+  #exchangeCount = 0
+  #sentCount = 0
+  #differenceCount = 0
+
+  constructor(options: ConsistencyCheckOptions) {
+    this.#options = options
+    this.#ticker = new Ticker(options.clock, options.exchangeMs ?? EXCHANGE_MS, () => this.#exchange())
+  }
+
+  /** Digests sent since startup. */
+  get sentCount(): number {
+    return this.#sentCount
+  }
+
+  get differenceCount(): number {
+    return this.#differenceCount
+  }
+
+  start(): void {
+    this.#ticker.start()
+  }
+
+  stop(): void {
+    this.#ticker.stop()
+    this.#batchTimer?.cancel()
+    for (const { timer } of this.#disputes.values()) timer.cancel()
+    this.#disputes.clear()
+  }
+
+  received(from: BrokerId, digest: Digest): void {
+    for (const position of digest.positions) {
+      const replica = this.#options.replica(position.group)
+      if (replica === undefined || from === this.#options.self) continue
+      const pair = this.#pair(replica, from)
+      if (pair !== undefined) this.#compare(replica, pair, from, digest.kind, position)
+      // The sender may be a voter of a newer configuration.
+      else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
+    }
+  }
+
+  /** Compares a newly applied slot with positions that peers reported earlier. */
+  applied(position: AppliedPosition): void {
+    const checks = this.#groups.get(position.group)
+    if (checks === undefined) return
+    for (const pair of checks.pairs.values()) {
+      const { broker, awaited } = pair
+      if (awaited === undefined || awaited.slot > position.slot) continue
+      pair.awaited = undefined
+      if (awaited.slot === position.slot && this.#agrees(pair, broker, position, awaited))
+        this.#enqueue(broker, 'ack', position)
+    }
+  }
+
+  /** Probes the voters that have not acknowledged the current position. */
+  #exchange(): void {
+    const { replicas, isAlive, self } = this.#options
+    this.#exchangeCount++
+    const isFull = this.#exchangeCount % FULL_EXCHANGE_EVERY === 0
+    const present = new Set<GroupId>()
+    for (const replica of replicas()) {
+      present.add(replica.group)
+      const checks = this.#checksOf(replica)
+      const { slot } = replica.position
+      const hasMoved = checks.applied !== slot
+      checks.applied = slot
+      if (!hasMoved && !isFull) continue
+      for (const { broker } of replica.paxos.configuration.voters) {
+        const agreed = checks.pairs.get(broker)?.agreed ?? 0
+        if (broker === self || !isAlive(broker) || agreed === slot) continue
+        this.#sendPosition(replica, broker, 'probe')
+      }
+    }
+    for (const group of this.#groups.keys()) if (!present.has(group)) this.#groups.delete(group)
+    this.#sendAll()
+  }
+
+  #compare(
+    replica: ComparedReplica,
+    pair: Pair,
+    from: BrokerId,
+    kind: DigestKind,
+    theirs: AppliedPosition,
+  ): void {
+    const own = replica.position
+    const known = own.slot === theirs.slot ? own : pair.sent?.slot === theirs.slot ? pair.sent : undefined
+    if (known !== undefined && !this.#agrees(pair, from, known, theirs)) return
+    if (theirs.slot === own.slot) {
+      if (kind !== 'ack') this.#enqueue(from, 'ack', own)
+    } else if (theirs.slot > own.slot) {
+      pair.awaited = theirs
+      replica.onCommitHint(from, theirs.slot)
+    } else {
+      const chain = replica.paxos.chainAt(theirs.slot)
+      if (chain !== undefined && chain !== theirs.chain)
+        this.#differ(pair, from, { ...theirs, chain, nextOffset: undefined }, theirs)
+      else if (kind === 'probe') this.#sendPosition(replica, from, 'reply')
+    }
+  }
+
+  #agrees(pair: Pair, broker: BrokerId, own: AppliedPosition, theirs: AppliedPosition): boolean {
+    if (!isSamePosition(own, theirs)) {
+      this.#differ(pair, broker, own, theirs)
+      return false
+    }
+    pair.agreed = Math.max(pair.agreed, own.slot)
+    pair.isReported = false
+    if (pair.sent !== undefined && pair.sent.slot <= own.slot) pair.sent = undefined
+    return true
+  }
+
+  /**
+   * One of the two replicas is wrong. Before either stops, all voters are probed again: the peer must notice too, and
+   * the others can break the tie.
+   */
+  #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: AppliedPosition): void {
+    const { group, slot } = theirs
+    if (this.#ticker.isStopped || this.#disputes.has(group)) return
+    this.#differenceCount++
+    pair.sent = undefined
+    const timer = this.#options.clock.later(() => this.#recheck(dispute), 0)
+    const dispute: Dispute = { group, slot, own, theirs, broker, rechecksLeft: RECHECKS_MAX, timer }
+    this.#disputes.set(group, dispute)
+  }
+
+  #recheck(dispute: Dispute): void {
+    const { clock, replica: replicaOf, error, fatal } = this.#options
+    const { group, slot, broker } = dispute
+    const replica = replicaOf(group)
+    if (replica === undefined) return void this.#disputes.delete(group)
+    const isFirst = dispute.rechecksLeft === RECHECKS_MAX
+    if (!isFirst && this.#isConfirmed(replica, slot)) {
+      this.#disputes.delete(group)
+      const pair = this.#pair(replica, broker)
+      if (pair === undefined || pair.isReported) return
+      pair.isReported = true
+      return error(
+        `${describeDifference(dispute)} A majority confirms the local data: that broker must stop.`,
+      )
+    }
+    if (dispute.rechecksLeft === 0) {
+      this.#disputes.delete(group)
+      const verdict = 'No majority confirms the local data.'
+      return fatal(new InvariantError(`${describeDifference(dispute)} ${verdict}`))
+    }
+    dispute.rechecksLeft--
+    for (const voter of replica.paxos.configuration.voters)
+      if (voter.broker !== this.#options.self) this.#sendPosition(replica, voter.broker, 'probe')
+    this.#sendAll()
+    dispute.timer = clock.later(() => this.#recheck(dispute), RECHECK_MS)
+  }
+
+  /** Whether a majority, including this replica, matched at or above the slot. */
+  #isConfirmed(replica: ComparedReplica, slot: Slot): boolean {
+    const { voters } = replica.paxos.configuration
+    let count = 1
+    for (const pair of this.#checksOf(replica).pairs.values()) if (pair.agreed >= slot) count++
+    return count >= majority(voters.length)
+  }
+
+  #sendPosition(replica: ComparedReplica, to: BrokerId, kind: DigestKind): void {
+    const pair = this.#pair(replica, to)
+    if (pair === undefined) return
+    pair.sent = replica.position
+    this.#enqueue(to, kind, pair.sent)
+  }
+
+  #checksOf(replica: ComparedReplica): GroupChecks {
+    let checks = this.#groups.get(replica.group)
+    if (checks === undefined) this.#groups.set(replica.group, (checks = { applied: 0, pairs: new Map() }))
+    return checks
+  }
+
+  /** Undefined unless the broker is another voter of the group. */
+  #pair(replica: ComparedReplica, broker: BrokerId): Pair | undefined {
+    const { pairs } = this.#checksOf(replica)
+    let pair = pairs.get(broker)
+    const { voters } = replica.paxos.configuration
+    if (
+      pair === undefined &&
+      broker !== this.#options.self &&
+      voters.some((voter) => voter.broker === broker)
+    )
+      pairs.set(
+        broker,
+        (pair = { broker, agreed: 0, sent: undefined, awaited: undefined, isReported: false }),
+      )
+    return pair
+  }
+
+  /** Batches positions per peer, so that a thousand groups need only a few messages. */
+  #enqueue(to: BrokerId, kind: DigestKind, position: AppliedPosition): void {
+    if (this.#ticker.isStopped) return
+    let kinds = this.#outbox.get(to)
+    if (kinds === undefined) this.#outbox.set(to, (kinds = new Map()))
+    const positions = kinds.get(kind) ?? []
+    kinds.set(kind, positions)
+    positions.push(position)
+    if (positions.length === DIGEST_POSITIONS_MAX) this.#send(to, kind, kinds)
+    this.#batchTimer ??= this.#options.clock.later(() => this.#sendAll(), BATCH_MS)
+  }
+
+  #sendAll(): void {
+    this.#batchTimer?.cancel()
+    this.#batchTimer = undefined
+    for (const [to, kinds] of this.#outbox) for (const kind of kinds.keys()) this.#send(to, kind, kinds)
+    this.#outbox.clear()
+  }
+
+  #send(to: BrokerId, kind: DigestKind, kinds: Map<DigestKind, AppliedPosition[]>): void {
+    const positions = kinds.get(kind)
+    kinds.delete(kind)
+    if (positions === undefined) return
+    this.#sentCount++
+    this.#options.send(to, { kind, positions })
+  }
+}

@@ -1,0 +1,261 @@
+import { EventEmitter } from 'node:events'
+import type { Clock } from '../../base/time/clock.ts'
+import { PauseDetector } from '../../base/time/pause-detector.ts'
+import { Ticker } from '../../base/time/ticker.ts'
+import type { BrokerId, StoreId } from '../../base/ids.ts'
+import type { ClusterTime } from '../../consensus/detector/cluster-time.ts'
+import type { Detector } from '../../consensus/detector/detector.ts'
+import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
+import { SlowDisk } from '../../consensus/detector/slow-disk.ts'
+import type { StorageLossDetector } from '../../consensus/detector/storage-loss-detector.ts'
+import { isFitToLead, isSamePeer, isSameSelf, type LinkView } from '../../consensus/paxos/link-view.ts'
+import type { StoreUsage } from '../storage/log-store.ts'
+import type { Registry } from './registry.ts'
+
+export interface HeartbeatOptions {
+  readonly self: BrokerId
+  readonly detector: Detector
+  readonly lossDetector: StorageLossDetector
+  readonly time: ClusterTime
+  readonly registry: Registry
+  readonly clock: Clock
+  readonly heartbeatMs: number
+  readonly store: { usage(): StoreUsage; readonly durableLsn: number }
+  send(to: BrokerId, heartbeat: Heartbeat): void
+}
+
+/** Drives the failure detector and notifies the affected groups. Heartbeats are per peer, not per group. */
+export class Heartbeats {
+  /**
+   * `change`: the view of the peers changed. `fenced`: this broker's store has lost writes and must not vote.
+   * `heartbeat`: a peer's heartbeat has arrived.
+   */
+  readonly events = new EventEmitter<{
+    change: [LinkView]
+    fenced: []
+    heartbeat: [from: BrokerId, isNewProcess: boolean]
+  }>()
+  readonly #options: HeartbeatOptions
+  #peers: readonly BrokerId[] = []
+  #view: LinkView | undefined
+  #isDraining = false
+  #isFull = false
+  readonly #slowDisk = new SlowDisk()
+  #diskSlowAtMs = -Infinity
+  #fullChangedAtMs = -Infinity
+  #isStarted = false
+  readonly #checkPauses: PauseDetector
+  readonly #sendPauses: PauseDetector
+  /** How long this process was paused while the oldest pending write waited. */
+  #pausedMs = 0
+  #isCatchingUp = false
+  readonly #ticker: Ticker
+
+  constructor(options: HeartbeatOptions) {
+    this.#options = options
+    this.#checkPauses = new PauseDetector(2 * options.heartbeatMs)
+    this.#sendPauses = new PauseDetector(2 * options.heartbeatMs)
+    this.#ticker = new Ticker(options.clock, options.heartbeatMs, () => this.#beat())
+  }
+
+  get view(): LinkView | undefined {
+    return this.#view
+  }
+
+  isAlive(broker: BrokerId): boolean {
+    return this.#view?.peers.get(broker)?.alive ?? false
+  }
+
+  isHeard(peer: BrokerId): boolean {
+    return this.#options.detector.isHeard(peer)
+  }
+
+  lastContact(peer: BrokerId): ReturnType<Detector['lastContact']> {
+    return this.#options.detector.lastContact(peer)
+  }
+
+  /** The peer is alive and not draining, and its disk is neither full nor stalled. */
+  mayLead(broker: BrokerId): boolean {
+    return isFitToLead(this.#view?.peers.get(broker))
+  }
+
+  /** Whether this broker or a peer has reported a nearly full disk. */
+  isFull(broker: BrokerId): boolean {
+    return broker === this.#options.self ? this.#isFull : this.#view?.peers.get(broker)?.full === true
+  }
+
+  /** When the local disk was last slow, became full, or stopped being full. -Infinity if never. */
+  get diskTroubleAtMs(): number {
+    return Math.max(this.#diskSlowAtMs, this.#fullChangedAtMs)
+  }
+
+  get diskSlowAtMs(): number {
+    return this.#diskSlowAtMs
+  }
+
+  /** The peer is alive, is not fenced, and has named this store. A peer that has named none may run on any store. */
+  isVoting(broker: BrokerId, registered: StoreId | undefined): boolean {
+    if (!this.isAlive(broker)) return false
+    const store = this.#view?.peers.get(broker)?.store
+    if (store === undefined || this.#options.lossDetector.givenUp.has(store.storeId)) return false
+    return !store.isFenced && (registered === undefined || registered === store.storeId)
+  }
+
+  /** Whether the peer may run on a store that was given up. Such a store's log must never reach the replicas here. */
+  mayBeGivenUp(broker: BrokerId): boolean {
+    const { givenUp } = this.#options.lossDetector
+    if (givenUp.size === 0) return false
+    const store = this.#view?.peers.get(broker)?.store
+    return store === undefined || givenUp.has(store.storeId)
+  }
+
+  get givenUp(): ReadonlySet<StoreId> {
+    return this.#options.lossDetector.givenUp
+  }
+
+  /** Permanently shuts out these stores of other brokers. */
+  giveUp(stores: readonly StoreId[]): void {
+    if (this.#options.lossDetector.giveUp(stores)) this.#publishStoreStatus()
+  }
+
+  setPeers(peers: readonly BrokerId[]): void {
+    this.#peers = peers
+    this.#options.time.setPeers(peers)
+    this.#options.detector.setPeers(peers, this.#options.clock.nowMs())
+  }
+
+  /** Call this after `StorageLossDetector.began`. From now on, groups receive the store status. */
+  start(): void {
+    this.#options.registry.storeStatusChanged(this.#options.lossDetector.storeStatus)
+    this.#isStarted = true
+    this.#ticker.runNow()
+  }
+
+  /** Fences this broker's store: its groups stop voting, and its peers are notified. */
+  exclude(): void {
+    if (!this.#options.lossDetector.exclude()) return
+    this.#publishStoreStatus()
+    this.#sendAll()
+  }
+
+  /** Announces a shutdown, so that peers no longer choose this broker as a leader. */
+  drain(): void {
+    this.#isDraining = true
+    this.#sendAll()
+    this.#check()
+  }
+
+  /** Announces whether the disk is full. Peers avoid a full broker as a leader. */
+  setFull(isFull: boolean): void {
+    if (isFull === this.#isFull) return
+    this.#isFull = isFull
+    this.#fullChangedAtMs = this.#options.clock.nowMs()
+    if (!this.#isStarted) return
+    this.#sendAll()
+    this.#check()
+  }
+
+  stop(): void {
+    this.#ticker.stop()
+  }
+
+  heard(peer: BrokerId): void {
+    this.#options.detector.onHeard(peer, this.#options.clock.nowMs())
+  }
+
+  refused(peer: BrokerId): void {
+    this.#options.detector.onRefused(peer, this.#options.clock.nowMs())
+    this.#check()
+  }
+
+  blocked(peer: BrokerId, isBlocked: boolean): void {
+    this.#options.detector.onBlocked(peer, isBlocked)
+  }
+
+  received(from: BrokerId, heartbeat: Heartbeat): void {
+    const { detector, lossDetector, time, clock } = this.#options
+    const ageMaxMs = detector.ageMaxMs(from, heartbeat, clock.nowMs())
+    if (ageMaxMs !== undefined) time.heard(from, heartbeat.wallMs, ageMaxMs)
+    const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
+    this.events.emit('heartbeat', from, isNewProcess)
+    const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
+    detector.onHeartbeat(from, heartbeat, clock.nowMs())
+    // Respond to a restarted peer immediately: it cannot vote until its store is confirmed.
+    if (isNewProcess && this.#isStarted) this.#send(from)
+    if (hasStoreStatusChanged) this.#publishStoreStatus()
+    this.#check()
+  }
+
+  #publishStoreStatus(): void {
+    const { registry, lossDetector } = this.#options
+    if (this.#isStarted) registry.storeStatusChanged(lossDetector.storeStatus)
+    if (lossDetector.storeStatus.isFenced) this.events.emit('fenced')
+  }
+
+  #beat(): void {
+    this.#sendAll()
+    this.#check()
+  }
+
+  #sendAll(): void {
+    const { detector, store, clock } = this.#options
+    const oldestPendingMs = this.#withoutPauses(store.usage().oldestPendingMs)
+    if (this.#slowDisk.look(oldestPendingMs)) this.#diskSlowAtMs = clock.nowMs()
+    detector.setSelf({
+      oldestPendingMs,
+      draining: this.#isDraining,
+      full: this.#isFull,
+    })
+    for (const peer of this.#peers) this.#send(peer)
+  }
+
+  /** Subtracts process pauses from the wait of a write. The disk may have completed it during the pause. */
+  #withoutPauses(waitedMs: number): number {
+    const pausedMs = this.#sendPauses.check(this.#options.clock.nowMs())
+    this.#pausedMs = Math.min(waitedMs, this.#pausedMs + pausedMs)
+    return waitedMs - this.#pausedMs
+  }
+
+  #send(peer: BrokerId): void {
+    const { detector, lossDetector, time, store, clock, send } = this.#options
+    const report = lossDetector.report(peer, store.durableLsn)
+    if (report !== undefined)
+      send(peer, { ...detector.heartbeat(peer, clock.nowMs()), wallMs: time.ownMs, store: report })
+  }
+
+  /** After a local pause, reads buffered heartbeats before suspecting a peer. That takes two event loop turns. */
+  #check(): void {
+    const { clock } = this.#options
+    const wasPaused = this.#checkPauses.check(clock.nowMs()) > 0
+    if (this.#isCatchingUp) return
+    if (!wasPaused) return this.#updateView()
+    this.#isCatchingUp = true
+    clock.soon(() =>
+      clock.soon(() => {
+        this.#isCatchingUp = false
+        if (this.#isStarted && !this.#ticker.isStopped) this.#updateView()
+      }),
+    )
+  }
+
+  #updateView(): void {
+    const { detector, clock, registry } = this.#options
+    if (!detector.tick(clock.nowMs()) && this.#view !== undefined) return
+    const before = this.#view
+    this.#view = detector.view
+    registry.linksChanged(this.#view, changedBrokers(before, this.#view))
+    this.events.emit('change', this.#view)
+  }
+}
+
+/** The peers whose view changed, or 'self' if this broker's state changed, which affects every group. */
+export function changedBrokers(before: LinkView | undefined, now: LinkView): ReadonlySet<BrokerId> | 'self' {
+  if (before === undefined || !isSameSelf(before, now)) return 'self'
+  const changed = new Set<BrokerId>()
+  for (const [broker, peer] of now.peers) {
+    const known = before.peers.get(broker)
+    if (known === undefined || !isSamePeer(known, peer)) changed.add(broker)
+  }
+  for (const broker of before.peers.keys()) if (!now.peers.has(broker)) changed.add(broker)
+  return changed
+}

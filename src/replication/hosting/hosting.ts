@@ -1,0 +1,254 @@
+import { SynodError } from '../../base/errors.ts'
+import type { Logger } from '../../base/observability/logger.ts'
+import { initialState } from '../../consensus/paxos/state.ts'
+import type { RecoveredGroup } from '../storage/log-store.ts'
+import { DamagedStoreError } from '../storage/storage-errors.ts'
+import { NO_SLOT, storeId, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import { topicDeleted } from '../errors.ts'
+import type { ReplicaHost } from '../replica/replica-host.ts'
+import type { GroupKind, GroupStart, Placements, StoredGroup } from './group-kind.ts'
+import type { Registry } from './registry.ts'
+import { emptyGroup, loadGroup } from './stored-group.ts'
+
+interface HostingOptions {
+  readonly self: Replica
+  readonly registry: Registry
+  readonly host: ReplicaHost
+  readonly metadata: Placements
+  readonly logger: Logger
+  kindOf(topic: Topic): GroupKind
+}
+
+/**
+ * Starts and deletes this broker's replicas, so that they match the placement in the metadata.
+ *
+ * Hosting does not decide which replicas vote. A replica starts with its group's first voters, or as a learner, and finds all
+ * later configurations in its log. After a restart, the replayed metadata may be older than the store. So until the metadata is
+ * current, no replica is retired, and none is created where an earlier one was retired.
+ */
+export class Hosting {
+  readonly #options: HostingOptions
+  /** Groups that the store holds and that have not been started. */
+  readonly #stored = new Map<GroupId, StoredGroup>()
+  readonly #deletions = new Set<Promise<void>>()
+  #isMetadataCurrent = false
+
+  constructor(options: HostingOptions) {
+    this.#options = options
+  }
+
+  /** Loads the partitions that recovery found. `topicOf` is called only for those with a long log to replay. */
+  async load(
+    groups: readonly RecoveredGroup[],
+    topicOf: (group: GroupId) => Topic | undefined,
+    isStopped: () => boolean,
+  ): Promise<void> {
+    const { host, kindOf } = this.#options
+    for (const found of groups) {
+      if (isStopped()) return
+      const machine = () => {
+        const topic = topicOf(found.group)
+        return topic && kindOf(topic).replayMachine?.(topic.config)
+      }
+      this.#stored.set(found.group, await loadGroup(host.store, found, { machine, isStopped }))
+    }
+  }
+
+  /**
+   * Starts the partitions that the stored metadata places here. A partition's first state record is written before the index
+   * records its creation, so a missing one means that the store has lost data. Errors: DamagedStoreError.
+   */
+  openAll(topics: Iterable<Topic>): void {
+    for (const topic of topics)
+      for (const placement of topic.partitions)
+        if (this.#isHere(placement) && !this.#hasRetired(placement)) this.#open(topic, placement)
+  }
+
+  /** A topic was created or got more partitions. */
+  created(topic: Topic, placements: readonly PartitionPlacement[]): void {
+    for (const placement of placements) if (this.#isHere(placement)) this.#reconcile(topic, placement)
+  }
+
+  /** The settings or the placement of a topic changed. */
+  altered(topic: Topic): void {
+    for (const placement of topic.partitions) {
+      this.#options.registry.partition(placement.group)?.configure?.(topic.config)
+      this.#reconcile(topic, placement)
+    }
+  }
+
+  /** The placement of one partition changed. */
+  placed(topic: Topic, placement: PartitionPlacement): void {
+    this.#reconcile(topic, placement)
+  }
+
+  /** The broker may run on a new store, which then has to learn all of that broker's partitions. */
+  storeChanged(broker: BrokerId): void {
+    for (const topic of this.#options.metadata.topics())
+      for (const placement of topic.partitions)
+        if (isAssigned(placement, broker)) this.#setLearners(placement)
+  }
+
+  /** Stops the topic's replicas at once, and deletes their data in the background. */
+  deleted(topicName: string, groups: readonly GroupId[]): void {
+    const { registry, host } = this.#options
+    const error = topicDeleted(topicName)
+    for (const group of groups) {
+      const hosted = registry.remove(group)
+      hosted?.stop(error)
+      if (hosted !== undefined || this.#stored.delete(group)) this.#track(host.store.deleteGroup(group))
+    }
+  }
+
+  /**
+   * Call this once the metadata is current. It carries out the moves that had to wait for that, and finishes deletions that a
+   * restart interrupted. It keeps groups that the metadata never named, because they may hold the only copy of some data.
+   */
+  reconcileOrphans(): void {
+    const { metadata, host, logger } = this.#options
+    this.#isMetadataCurrent = true
+    for (const topic of metadata.topics())
+      for (const placement of topic.partitions) this.#reconcile(topic, placement)
+    for (const group of this.#stored.keys()) {
+      if (metadata.groupStatus(group) !== 'deleted') continue
+      this.#stored.delete(group)
+      this.#track(host.store.deleteGroup(group))
+    }
+    if (this.#stored.size === 0) return
+    const groups = [...this.#stored.keys()].slice(0, 10).join(', ')
+    logger.warn(
+      {},
+      `The store holds ${this.#stored.size} groups that the metadata does not name: ${groups}. They are kept.`,
+    )
+  }
+
+  /** Starts a replica that is not placed here, for an unsafe recovery of a partition of which no copy is left. */
+  adopt(topic: Topic, placement: PartitionPlacement): void {
+    if (this.#options.registry.partition(placement.group) !== undefined) return
+    if (this.#stored.has(placement.group)) this.#open(topic, placement)
+    else this.#create(topic, placement)
+  }
+
+  /** Resolves when the background deletions have finished. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#deletions)
+  }
+
+  #reconcile(topic: Topic, placement: PartitionPlacement): void {
+    if (!this.#isHere(placement)) this.#retire(placement)
+    else if (this.#options.registry.partition(placement.group) !== undefined) this.#setLearners(placement)
+    // The replica was created before a crash that lost the newest part of the metadata's index.
+    else if (this.#stored.has(placement.group)) this.#open(topic, placement)
+    else if (this.#isMetadataCurrent || !this.#hasRetired(placement)) this.#create(topic, placement)
+  }
+
+  /** A group that the store has deleted stays deleted, even if replayed metadata has not reached the deletion yet. */
+  #isHere(placement: PartitionPlacement): boolean {
+    const { self, host } = this.#options
+    return isAssigned(placement, self.broker) && !host.store.wasDeleted(placement.group)
+  }
+
+  #hasRetired({ group }: PartitionPlacement): boolean {
+    return this.#options.host.store.retiredAt(group) > 0
+  }
+
+  /**
+   * Deletes a replica that is no longer placed here. A later replica won't remember its promises, so it may vote only in newer
+   * configurations (docs/protocol.md#reconfiguration).
+   */
+  #retire({ group, configuration }: PartitionPlacement): void {
+    if (!this.#isMetadataCurrent) return
+    const { registry, host, self } = this.#options
+    const known =
+      registry.partition(group)?.replica.paxos.configuration ??
+      this.#stored.get(group)?.recovered.state.configuration
+    // The replica votes in a configuration that the metadata has not recorded yet. Once deleted, it could never vote there.
+    const isAhead = known !== undefined && known.number > configuration
+    if (isAhead && known.voters.some(({ broker }) => broker === self.broker)) return
+    registry.remove(group)?.stop(movedAway())
+    if (known === undefined) return
+    this.#stored.delete(group)
+    this.#track(host.store.retireGroup(group, Math.max(1, known.number, configuration)))
+  }
+
+  #track(work: Promise<void>): void {
+    const deletion = work.catch((error: unknown) => this.#options.host.fatal(error))
+    this.#deletions.add(deletion)
+    void deletion.finally(() => this.#deletions.delete(deletion))
+  }
+
+  /**
+   * A first voter that never had a replica here has no promises to forget, so it may vote at once. Any other replica starts as a
+   * learner in configuration 0, whose voters only say where to pull the log from.
+   */
+  #create(topic: Topic, placement: PartitionPlacement): void {
+    const { self, host, metadata } = this.#options
+    const { group, replicas, configuration } = placement
+    const isFirstVoter = configuration === 1 && replicas.includes(self.broker) && !this.#hasRetired(placement)
+    // All first voters must write the same configuration, so they use the registered stores.
+    const voters = withStores(replicas, (id) =>
+      isFirstVoter ? metadata.broker(id)?.store : metadata.presentStore(id),
+    )
+    const first = { number: isFirstVoter ? 1 : 0, voters, learners: [], fromSlot: NO_SLOT }
+    const state = initialState(first, host.store.retiredAt(group))
+    host.store.append({ group, writes: [{ kind: 'state', state }], onDurable: () => {} })
+    this.#start(topic, placement, emptyGroup(group, state))
+  }
+
+  #open(topic: Topic, placement: PartitionPlacement): void {
+    const stored = this.#stored.get(placement.group)
+    if (stored === undefined) {
+      throw new DamagedStoreError(
+        `The store has nothing of group ${placement.group}, which the metadata placed here: the folder is incomplete, and this broker must not vote with it.`,
+      )
+    }
+    this.#stored.delete(placement.group)
+    this.#start(topic, placement, stored)
+  }
+
+  #start(topic: Topic, placement: PartitionPlacement, stored: StoredGroup): void {
+    const { self, host, registry, kindOf } = this.#options
+    const { group } = placement
+    const start: GroupStart = {
+      ...stored,
+      self,
+      host,
+      onLeaderChange: () => registry.leaderChanges.wake(group),
+    }
+    registry.add(kindOf(topic).open(start, topic.config))
+    this.#setLearners(placement)
+  }
+
+  /**
+   * Names every assigned broker as a learner; the core ignores those that vote. It also gets the configuration number, because
+   * the metadata may be ahead of this replica's log, where one of these learners may still be a voter.
+   */
+  #setLearners({ group, replicas, learners, configuration }: PartitionPlacement): void {
+    const { registry, metadata } = this.#options
+    const assigned = withStores([...new Set([...replicas, ...learners])], (id) => metadata.presentStore(id))
+    registry.partition(group)?.replica.setLearners(assigned, configuration)
+  }
+}
+
+function isAssigned({ replicas, learners }: PartitionPlacement, broker: BrokerId): boolean {
+  return replicas.includes(broker) || learners.includes(broker)
+}
+
+function withStores(
+  brokers: readonly BrokerId[],
+  storeOf: (broker: BrokerId) => string | undefined,
+): Replica[] {
+  return brokers.map((broker) => {
+    const store = storeOf(broker)
+    invariant(store !== undefined, 'A broker that has replicas is registered.', broker)
+    return { broker, store: storeId(store) }
+  })
+}
+
+function movedAway(): SynodError {
+  return new SynodError('no-leader', 'This broker no longer holds a replica of the partition.', {
+    retryAfterMs: 200,
+  })
+}

@@ -1,0 +1,128 @@
+import type { Moment } from '../../consensus/paxos/effects.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { DeadlineHeap } from './deadline-heap.ts'
+
+/** Both methods return the monotonic time at which the next turn is due, or undefined to sleep until woken. */
+export interface TurnTaker {
+  /** Processes pending input. */
+  takeTurn(moment: Moment): number | undefined
+  /** Proposes queued values. Called after all turns, if the journal writer is idle. */
+  offerProposals(moment: Moment): number | undefined
+}
+
+/**
+ * The loop yields to I/O after this long. A startup or a broker failure wakes thousands of replicas. Running them all
+ * at once would delay heartbeats by seconds and trigger more elections.
+ */
+export const TURN_MS_MAX = 50
+
+/**
+ * Schedules all replicas of a broker. A message or an append only wakes its replica; in the next turn, each woken
+ * replica processes all its input as a batch. Idle groups cost nothing.
+ */
+export class Loop {
+  readonly clock: Clock
+  readonly #awake = new Set<TurnTaker>()
+  readonly #proposing = new Set<TurnTaker>()
+  readonly #deadlines = new DeadlineHeap<TurnTaker>()
+  readonly #isWriterIdle: () => boolean
+  #isTurnScheduled = false
+  #isStopped = false
+  #timer: { atMs: number; cancel(): void } | undefined
+
+  constructor(clock: Clock, isWriterIdle: () => boolean) {
+    this.clock = clock
+    this.#isWriterIdle = isWriterIdle
+  }
+
+  wake(taker: TurnTaker): void {
+    this.#awake.add(taker)
+    this.#scheduleTurn()
+  }
+
+  /** Calls `offerProposals` once the writer is idle (group commit), and guarantees a turn by `deadlineMs`. */
+  wakeForProposals(taker: TurnTaker, deadlineMs: number): void {
+    this.#proposing.add(taker)
+    if (this.#isWriterIdle()) return this.#scheduleTurn()
+    if (deadlineMs >= (this.#deadlines.get(taker) ?? Infinity)) return
+    this.#deadlines.set(taker, deadlineMs)
+    this.#setTimer()
+  }
+
+  /**
+   * The writer finished a batch. If other groups have already queued writes, the next batch starts before a scheduled
+   * turn could run. Proposals must then join it right now, or they could starve.
+   */
+  writerIdle(): void {
+    if (this.#proposing.size > 0 && !this.#isWriterIdle()) this.#turn(true)
+    else if (this.#proposing.size > 0 || this.#awake.size > 0) this.#scheduleTurn()
+  }
+
+  remove(taker: TurnTaker): void {
+    this.#awake.delete(taker)
+    this.#proposing.delete(taker)
+    this.#deadlines.delete(taker)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  #scheduleTurn(): void {
+    if (this.#isTurnScheduled || this.#isStopped) return
+    this.#isTurnScheduled = true
+    this.clock.soon(() => {
+      this.#isTurnScheduled = false
+      // Check before the turn writes anything, so that proposals share a batch with those writes.
+      this.#turn(this.#isWriterIdle())
+    })
+  }
+
+  #turn(mayPropose: boolean): void {
+    if (this.#isStopped) return
+    const moment = this.clock.moment()
+    for (const taker of this.#deadlines.takeDue(moment.nowMs)) this.#awake.add(taker)
+    const takers = [...this.#awake]
+    this.#awake.clear()
+    for (const [index, taker] of takers.entries()) {
+      this.#setDeadline(taker, taker.takeTurn(moment))
+      if (this.clock.nowMs() - moment.nowMs < TURN_MS_MAX) continue
+      this.#postpone(takers.slice(index + 1))
+      break
+    }
+    if (this.#proposing.size > 0 && mayPropose) {
+      const proposing = [...this.#proposing]
+      this.#proposing.clear()
+      for (const taker of proposing) this.#setDeadline(taker, taker.offerProposals(moment))
+    }
+    this.#setTimer()
+  }
+
+  /** Moves the takers to the front of the next turn. */
+  #postpone(takers: readonly TurnTaker[]): void {
+    const woken = [...this.#awake]
+    this.#awake.clear()
+    for (const taker of [...takers, ...woken]) this.wake(taker)
+  }
+
+  #setDeadline(taker: TurnTaker, deadlineMs: number | undefined): void {
+    if (deadlineMs === undefined) this.#deadlines.delete(taker)
+    else this.#deadlines.set(taker, deadlineMs)
+  }
+
+  #setTimer(): void {
+    if (this.#isStopped) return
+    const atMs = this.#deadlines.firstMs
+    if (atMs === this.#timer?.atMs) return
+    this.#timer?.cancel()
+    this.#timer = undefined
+    if (atMs === undefined) return
+    const delayMs = Math.max(0, atMs - this.clock.nowMs())
+    const handle = this.clock.later(() => {
+      this.#timer = undefined
+      this.#scheduleTurn()
+    }, delayMs)
+    this.#timer = { atMs, cancel: () => handle.cancel() }
+  }
+}

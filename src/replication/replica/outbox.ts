@@ -1,0 +1,89 @@
+import type { Effect } from '../../consensus/paxos/effects.ts'
+import type { Message } from '../../consensus/paxos/messages.ts'
+import { Waiters, type Timeout } from '../../base/time/waiters.ts'
+import type { Recorder } from '../../consensus/trace/recorder.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import { REFUSALS } from './proposals.ts'
+import type { ReplicaHost } from './replica-host.ts'
+import { serve } from './serve.ts'
+
+/** The limit of concurrent `Replica.exchange` calls. */
+export const TAPS_MAX = 16
+
+type Send = Extract<Effect, { kind: 'send' }>
+type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serveRepair' }>
+
+/** Sends the messages of one replica, each only after the write that it depends on is durable. */
+export class Outbox {
+  readonly #host: ReplicaHost
+  readonly #group: GroupId
+  readonly #isUrgent: boolean
+  readonly #trace: Recorder | undefined
+  /** The core bounds this list: one message per write and follower, within the follower's window. */
+  readonly #held: Outgoing[] = []
+  readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
+  #flushes: Waiters<number> | undefined
+  #durableId = 0
+
+  constructor(host: ReplicaHost, group: GroupId, trace: Recorder | undefined, isUrgent = false) {
+    this.#trace = trace
+    this.#isUrgent = isUrgent
+    this.#host = host
+    this.#group = group
+  }
+
+  add(effect: Outgoing): void {
+    if (effect.kind !== 'serveRepair' && effect.after > this.#durableId) this.#held.push(effect)
+    else if (effect.kind === 'send') this.#send(effect)
+    else
+      void serve(this.#host, this.#group, effect, (message) =>
+        this.#transmit({ kind: 'send', to: effect.to, message, after: 0 }),
+      )
+  }
+
+  durable(id: number): void {
+    invariant(id === this.#durableId + 1, 'Persists of a group become durable in the order of their ids.', id)
+    this.#durableId = id
+    // A later message may depend on an earlier write, so check them all.
+    for (const effect of this.#held.splice(0)) this.add(effect)
+    this.#flushes?.wakeThrough(id)
+  }
+
+  /** Resolves when the persist `id` is durable. */
+  async whenDurable(id: number, timeout: Timeout): Promise<void> {
+    if (id > this.#durableId) await (this.#flushes ??= new Waiters()).wait(id, timeout)
+  }
+
+  /** Calls `trigger`, then resolves with the next message to `peer`, or with none after `waitMs`. */
+  tap(peer: BrokerId, waitMs: number, trigger: () => void): Promise<readonly Message[]> {
+    return new Promise((resolve, reject) => {
+      if (this.#taps.size >= TAPS_MAX) return reject(REFUSALS.full())
+      const tap = (to: BrokerId, message?: Message) => {
+        if (to !== peer) return
+        timer.cancel()
+        this.#taps.delete(tap)
+        resolve(message === undefined ? [] : [message])
+      }
+      const timer = this.#host.loop.clock.later(() => tap(peer), waitMs)
+      this.#taps.add(tap)
+      trigger()
+    })
+  }
+
+  #send(send: Send): void {
+    const { message } = send
+    if (message.kind !== 'syncRequest' || this.#isUrgent) return this.#sendNow(send)
+    this.#host.pace.ask(this.#group, message, () => this.#sendNow(send))
+  }
+
+  #sendNow(send: Send): void {
+    for (const tap of this.#taps) tap(send.to, send.message)
+    this.#transmit(send)
+  }
+
+  #transmit(send: Send): void {
+    this.#trace?.sent(send)
+    this.#host.send(send.to, this.#group, send.message)
+  }
+}

@@ -1,0 +1,43 @@
+import type { Entry } from '../../consensus/paxos/state.ts'
+import type { OffsetMark, Row } from '../storage/log-store.ts'
+import type { Slot } from '../../base/ids.ts'
+
+// State machines outside this folder import these from here, because they may not import `paxos` or `storage`.
+export { ENTRY_KIND, type Entry } from '../../consensus/paxos/state.ts'
+export type { Row } from '../storage/log-store.ts'
+
+/** The last applied slot (0 if none), and the numbers that the index stores next to the rows. */
+export interface AppliedPoint {
+  readonly slot: Slot
+  readonly nextOffset: number
+  readonly lastAppendedAtMs: number
+}
+
+/** The same entries in the same order must give the same state on every replica: no clock, no randomness. */
+export interface StateMachine<Result> {
+  /**
+   * Receives each entry once, in slot order. Only `ENTRY_KIND.DATA` entries carry commands. Validate a command before proposing
+   * it. An unreadable one then comes from a newer version: throw `unknownFeature`, because skipping it would make replicas diverge.
+   */
+  apply(entry: Entry): Result
+  /** The rows that changed since the last call. The index stores them, so that a restart need not replay the log. */
+  takeRows(): readonly Row[]
+  /** The whole state, for a checkpoint. The caller may iterate later, so later entries must not affect the result. */
+  allRows(): Iterable<Row>
+  /** Replaces the whole state with rows from the index or from a checkpoint. */
+  restore(rows: readonly Row[], applied: AppliedPoint): void
+
+  /** Records only: the offset of the next record. A machine without it gets a checkpoint at each TRIM entry. */
+  readonly nextOffset?: number
+  /** Records only: the time of the newest batch, in epoch milliseconds. */
+  readonly lastAppendedAtMs?: number
+  /** Records only: where the records of the last applied entry begin, if it added any. */
+  readonly mark?: OffsetMark | undefined
+}
+
+export function appliedPoint(
+  { nextOffset = 0, lastAppendedAtMs = 0 }: StateMachine<unknown>,
+  slot: Slot,
+): AppliedPoint {
+  return { slot, nextOffset, lastAppendedAtMs }
+}

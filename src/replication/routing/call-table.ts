@@ -1,0 +1,104 @@
+import { SynodError } from '../../base/errors.ts'
+import { PeerLost, PeerUnreachable, type PeerRequest, type Transport } from '../transport/transport.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import type { Placements } from '../hosting/group-kind.ts'
+import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
+import { LinkShares } from './link-shares.ts'
+import { passOn, RELAY, sendRelayed } from './relay.ts'
+import { Routes, type Route } from './routes.ts'
+
+/** All calls that this broker can make and serve. It runs a call at a given broker; `Router` chooses the broker. */
+export class CallTable {
+  readonly self: BrokerId
+  readonly routes: Routes
+  readonly shares = new LinkShares()
+  readonly #transport: Pick<Transport, 'request'>
+  readonly #metadata: Pick<Placements, 'partition'>
+  readonly #calls = new Map<string, Call<unknown, unknown>>()
+
+  constructor(
+    self: BrokerId,
+    transport: Pick<Transport, 'request'>,
+    metadata: Pick<Placements, 'partition'>,
+  ) {
+    this.self = self
+    this.routes = new Routes(self)
+    this.#transport = transport
+    this.#metadata = metadata
+  }
+
+  /** Serves the call to other brokers from now on, and returns it for use with `at` and `Router.atLeader`. */
+  define<Request, Reply>(call: Call<Request, Reply>): Call<Request, Reply> {
+    invariant(!this.#calls.has(call.name), 'Each call has a name of its own.', call.name)
+    this.#calls.set(call.name, call)
+    return call
+  }
+
+  /** Errors: PeerUnreachable or 'overloaded' (the call did not run), PeerLost (it may have run), and the call's own. */
+  async at<Request, Reply>(
+    broker: BrokerId,
+    call: Call<Request, Reply>,
+    request: Request,
+    context: CallContext,
+  ): Promise<Reply> {
+    if (broker === this.self) return call.run(request, context)
+    const { group } = context
+    const body = encodeBody(call.request, request, this.#topicOf(group))
+    const reply = await this.#send(this.routes.to(broker), { kind: call.name, group, body }, context)
+    try {
+      return decodeBody(call.reply, reply).value
+    } catch (cause) {
+      // The call did run, so an unreadable reply must not look like a rejection.
+      throw new PeerLost(`The reply of broker ${broker} is malformed.`, { cause })
+    }
+  }
+
+  #send(route: Route, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+    const { kind } = request
+    const { timeoutMs, abort, holder = { group: `call:${kind}`, caller: kind, isAdmin: true } } = context
+    const send = (peer: BrokerId, sent: PeerRequest) =>
+      this.shares.run(peer, { holder, byteLength: sent.body.length, signal: abort?.signal }, (signal) =>
+        this.#transport.request(peer, sent, { timeoutMs, signal }),
+      )
+    return route.relays.length === 0 ? send(route.to, request) : sendRelayed(route, holder, request, send)
+  }
+
+  /** The sender may have chosen this relay by an old heartbeat. A call into a silent link would have an unknown outcome. */
+  #passOn(request: PeerRequest, context: CallContext): Promise<Uint8Array> {
+    return passOn(request, async (route, holder, inner) => {
+      if (!this.routes.isLinked(route.relays[0] ?? route.to)) throw new PeerUnreachable('The link is down.')
+      return this.#send(route, inner, { ...context, holder })
+    })
+  }
+
+  /** Runs a call that another broker sent, or passes it on. */
+  async serve(request: PeerRequest, timeoutMs: number, abort?: CallContext['abort']): Promise<Uint8Array> {
+    const { kind, group, body } = request
+    if (kind === RELAY) return this.#passOn(request, { group, timeoutMs, abort })
+    const call = this.#calls.get(kind)
+    if (call === undefined) {
+      throw new SynodError('malformed-request', `Broker ${this.self} does not know the request '${kind}'.`, {
+        hint: 'Upgrade all brokers of the cluster to the same version.',
+      })
+    }
+    const { value, topic } = decodeBody(call.request, body)
+    const ownTopic = this.#topicOf(group)
+    if (topic !== undefined && ownTopic !== undefined && topic !== ownTopic) {
+      throw new SynodError(
+        'internal',
+        `Broker ${this.self} rejected a request for topic ${topic}, because group ${group} belongs to topic ${ownTopic} there.`,
+        {
+          hint: 'The brokers disagree about the metadata. Compare GET /v1/topics on all of them, and report this as a bug.',
+        },
+      )
+    }
+    return encodeBody(call.reply, await call.run(value, { group, timeoutMs, abort }))
+  }
+
+  /** Includes the name, because a broker that skipped a command would give the next topic the same id and the same group. */
+  #topicOf(group: GroupId): string | undefined {
+    const topic = this.#metadata.partition(group)?.topic
+    return topic === undefined ? undefined : `'${topic.name}' (${topic.id})`
+  }
+}

@@ -1,0 +1,86 @@
+import type { ZodType } from 'zod'
+import { asBuffer } from '../../base/codec/bytes.ts'
+import { SynodError } from '../../base/errors.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import type { GroupId } from '../../base/ids.ts'
+
+/** Something that a broker does for a group. The caller need not know whether it runs here or at another broker. */
+export interface Call<Request, Reply> {
+  /** Unique among all calls of a broker. */
+  readonly name: string
+  readonly request: Codec<Request>
+  readonly reply: Codec<Reply>
+  /** Decides whether the router may send the request again after a lost reply. */
+  effect(request: Request): CallEffect
+  /** Ordered calls to one group reach its leader in the order in which they were made, also across a leader change. */
+  readonly isOrdered?: boolean
+  /** Runs the call at this broker. If it throws 'no-leader', the router tries another broker. */
+  run(request: Request, context: CallContext): Reply | Promise<Reply>
+}
+
+export type CallEffect = 'read-only' | 'idempotent' | 'not-idempotent'
+
+export interface CallContext {
+  readonly group: GroupId
+  readonly timeoutMs: number
+  /** Read `signal` only if the call needs it: the transport creates it on first use, together with a timer. */
+  readonly abort?: { readonly signal: AbortSignal } | undefined
+  /** Whose share of the link the call uses. Without it, all calls of one name count as one holder. */
+  readonly holder?: Holder | undefined
+}
+
+/** While `run` lasts, each of the signals also aborts `abort`. `AbortSignal.any` would leak with long-lived signals. */
+export async function withAbort<Result>(
+  abort: AbortController,
+  signals: readonly (AbortSignal | undefined)[],
+  run: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const onAbort = () => abort.abort(null)
+  for (const signal of signals) {
+    if (signal?.aborted === true) onAbort()
+    signal?.addEventListener('abort', onAbort)
+  }
+  try {
+    return await run(abort.signal)
+  } finally {
+    for (const signal of signals) signal?.removeEventListener('abort', onAbort)
+  }
+}
+
+/** Splits a value into JSON and raw bytes, so that record batches travel in their stored form. */
+export interface Codec<Value> {
+  encode(value: Value): readonly [json: unknown, ...bytes: Uint8Array[]]
+  /** `bytes` is a view into the transport's buffer. Throws if the input is malformed. */
+  decode(json: unknown, bytes: Buffer): Value
+}
+
+/** The codec of a plain JSON value. With a schema, the receiver validates the value. */
+export function json<Value>(schema?: ZodType<Value>): Codec<Value> {
+  return {
+    encode: (value) => [value],
+    decode: (value) => (schema === undefined ? (value as Value) : schema.parse(value)),
+  }
+}
+
+/** Layout: u32 length of the JSON, the JSON `{value, topic}`, then the raw bytes. */
+export function encodeBody<Value>(codec: Codec<Value>, content: Value, topic?: string): Uint8Array {
+  const [value, ...bytes] = codec.encode(content)
+  const head = Buffer.from(`\0\0\0\0${JSON.stringify({ value, topic })}`)
+  head.writeUInt32BE(head.length - 4)
+  return bytes.length === 0 ? head : Buffer.concat([head, ...bytes])
+}
+
+/** Errors: 'malformed-request'. */
+export function decodeBody<Value>(
+  codec: Codec<Value>,
+  body: Uint8Array,
+): { readonly value: Value; readonly topic: string | undefined } {
+  try {
+    const view = asBuffer(body)
+    const end = 4 + view.readUInt32BE(0)
+    const { value, topic } = JSON.parse(view.toString('utf8', 4, end)) as { value: unknown; topic?: string }
+    return { value: codec.decode(value, view.subarray(end)), topic }
+  } catch (cause) {
+    throw new SynodError('malformed-request', 'A message from another broker is malformed.', { cause })
+  }
+}

@@ -1,0 +1,319 @@
+import { setMaxListeners } from 'node:events'
+import type { Clock } from '../../base/time/clock.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { isTransient, SynodError, type ErrorCode } from '../../base/errors.ts'
+import { PeerLost, PeerUnreachable } from '../transport/transport.ts'
+import { leaderless, replyLost } from '../errors.ts'
+import type { CallTable } from './call-table.ts'
+import { withAbort, type Call, type CallEffect } from './call.ts'
+import type { Placements } from '../hosting/group-kind.ts'
+import type { Registry } from '../hosting/registry.ts'
+import type { Route, Routes } from './routes.ts'
+import { AppendSequencer, type Ticket } from './append-sequencer.ts'
+
+/** A group and the brokers that hold it, the preferred leader first. */
+export interface RoutedGroup {
+  readonly group: GroupId
+  readonly replicas: readonly BrokerId[]
+  /** The configuration that `replicas` belongs to. With it, the router can tell that they are stale. */
+  readonly configuration?: number
+}
+
+/** For whom a call is made. */
+export interface Caller {
+  readonly holder?: Holder | undefined
+  /** Cancels the call, also at another broker. Only for calls without effect. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** How long a call waits for a leader to be elected. */
+const LEADER_WAIT_MS = 1_500
+/** The pause between two attempts. */
+const RETRY_MS = 50
+/** Added to the timeout of a remote call, for the way there and back. */
+const HOP_MS = 500
+/** The router remembers the leaders of at most this many groups that have no replica here. */
+const HINTS_MAX = 100_000
+
+/**
+ * The log itself decides these errors, so they also hold for an earlier attempt whose reply was lost. No other
+ * rejection does: the earlier attempt may still reach the log, or it may have succeeded and caused the rejection.
+ */
+const DECIDED: ReadonlySet<ErrorCode> = new Set([
+  'sequence-gap',
+  'offset-mismatch',
+  'offset-out-of-range',
+  'idempotency-key-reused',
+])
+
+/** What a call waits for before its next attempt. Only ordered calls wait for other calls. */
+type Obstacle = 'leader' | 'turn' | 'earlier-replies'
+
+/** The state of one call across its attempts. */
+interface Search {
+  readonly routed: RoutedGroup
+  readonly effect: CallEffect
+  /** Only ordered calls have one. */
+  readonly ticket: Ticket | undefined
+  readonly tried: Set<BrokerId>
+  readonly endMs: number
+  /** When to stop looking for a leader; the time that a leader worked on the call does not count. */
+  giveUpMs: number
+  /** Set if an attempt may have succeeded, but its reply was lost. */
+  lost: Error | undefined
+  /** The last rejection by a leader that has too few replicas in sync. */
+  refusal: SynodError | undefined
+}
+
+/**
+ * Runs calls at the leader of a group, which is this broker or another one. It retries a call only if the call
+ * certainly never entered the log, or if repeating it is harmless.
+ */
+export class Router {
+  readonly calls: CallTable
+  readonly #self: BrokerId
+  readonly #routes: Routes
+  readonly #registry: Registry
+  readonly #metadata: Pick<Placements, 'partition'>
+  readonly #clock: Clock
+  readonly #isAlive: (broker: BrokerId) => boolean
+  readonly #hints = new Map<GroupId, BrokerId>()
+  /** One per route, aborted when the route seems broken: a network partition does not close TCP connections. */
+  readonly #aborts = new Map<Route, AbortController>()
+  readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
+
+  constructor(options: {
+    calls: CallTable
+    registry: Registry
+    metadata: Pick<Placements, 'partition'>
+    clock: Clock
+    isAlive: (broker: BrokerId) => boolean
+  }) {
+    this.calls = options.calls
+    this.#self = options.calls.self
+    this.#routes = options.calls.routes
+    this.#registry = options.registry
+    this.#metadata = options.metadata
+    this.#clock = options.clock
+    this.#isAlive = options.isAlive
+  }
+
+  /**
+   * Aborts repeatable calls to suspected brokers and on abandoned relays, so that they are retried on another route or
+   * at the next leader. Other calls keep waiting for their reply, because the broker may only be paused.
+   */
+  linksChanged(): void {
+    for (const [route, abort] of this.#aborts) {
+      if (route.relays.length === 0 ? this.#isAlive(route.to) : this.#routes.to(route.to) === route) continue
+      this.#aborts.delete(route)
+      abort.abort()
+    }
+  }
+
+  #abortOf(route: Route): AbortController {
+    let abort = this.#aborts.get(route)
+    if (abort === undefined) {
+      this.#aborts.set(route, (abort = new AbortController()))
+      // Each pending call listens to it, and the transport limits their number.
+      setMaxListeners(0, abort.signal)
+    }
+    return abort
+  }
+
+  /** The leader as far as this broker knows. It is only a hint, and safety never depends on it. */
+  leaderOf(group: GroupId): BrokerId | undefined {
+    const replica = this.#registry.replica(group)
+    if (this.isCutOff(group)) return this.#hinted(group) ?? replica?.paxos.leader
+    if (replica?.paxos.isVoter === true) return replica.paxos.leader
+    return replica?.paxos.leader ?? this.#hinted(group)
+  }
+
+  /**
+   * Whether there is a local follower, and another voter is behind a relay. Only calls are relayed, so the follower may
+   * miss both elections and records, and this broker must act as if it had no replica.
+   */
+  isCutOff(group: GroupId): boolean {
+    if (!this.#routes.hasRelays) return false
+    const paxos = this.#registry.replica(group)?.paxos
+    if (paxos === undefined || paxos.leader === this.#self) return false
+    return paxos.configuration.voters.some(({ broker }) => this.#routes.isRelayed(broker))
+  }
+
+  /** Whether this broker knows a leader and does not suspect it. */
+  reachesLeader(group: GroupId): boolean {
+    const leader = this.leaderOf(group)
+    return leader !== undefined && this.#reaches(leader)
+  }
+
+  #reaches(broker: BrokerId): boolean {
+    return broker === this.#self || this.#isAlive(broker) || this.#routes.isRelayed(broker)
+  }
+
+  /** Ignores hints that name this broker: it is not a voter, so it cannot lead. */
+  #hinted(group: GroupId): BrokerId | undefined {
+    const leader = this.#hints.get(group)
+    return leader === this.#self ? undefined : leader
+  }
+
+  /** The broker that a call would try first. Undefined if the call would wait for an election. */
+  firstToAsk(routed: RoutedGroup): BrokerId | undefined {
+    return this.#target(routed, new Set())
+  }
+
+  /** The newest known replicas. The partition may have moved during a long subscription, or while a call waited. */
+  replicasOf({ group, replicas, configuration = Infinity }: RoutedGroup): readonly BrokerId[] {
+    const current = this.#metadata.partition(group)?.placement
+    return current === undefined || current.configuration < configuration ? replicas : current.replicas
+  }
+
+  forgetLeader(group: GroupId): void {
+    this.#hints.delete(group)
+  }
+
+  /**
+   * `timeoutMs` limits the call itself, not the wait for a leader.
+   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (nothing was done), 'outcome-unknown', and the call's own.
+   */
+  async atLeader<Request, Reply>(
+    routed: RoutedGroup,
+    call: Call<Request, Reply>,
+    request: Request,
+    timeoutMs: number,
+    caller: Caller = {},
+  ): Promise<Reply> {
+    const { group } = routed
+    const { signal } = caller
+    const search = this.#beginSearch(routed, call.effect(request), call.isOrdered === true, timeoutMs)
+    try {
+      for (;;) {
+        const startedMs = this.#clock.nowMs()
+        const route = this.#nextRoute(search, startedMs)
+        if (typeof route === 'string') {
+          await this.#waitFor(route, search)
+          continue
+        }
+        const attemptMs = Math.min(timeoutMs, search.endMs - startedMs)
+        try {
+          return await (route.to === this.#self
+            ? call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
+            : this.#forward(route, call, request, search, attemptMs, caller))
+        } catch (error) {
+          if (signal?.aborted === true) throw error
+          this.#attemptFailed(error, route, search, startedMs)
+        }
+        await this.#waitFor('leader', search)
+      }
+    } finally {
+      if (search.ticket !== undefined) this.#order.leave(search.ticket)
+    }
+  }
+
+  #beginSearch(routed: RoutedGroup, effect: CallEffect, isOrdered: boolean, timeoutMs: number): Search {
+    const ticket = isOrdered ? this.#order.enter(routed.group) : undefined
+    const giveUpMs = this.#clock.nowMs() + LEADER_WAIT_MS
+    const endMs = giveUpMs + timeoutMs
+    return { routed, effect, ticket, tried: new Set(), endMs, giveUpMs, lost: undefined, refusal: undefined }
+  }
+
+  #nextRoute({ routed, ticket, tried }: Search, nowMs: number): Route | Obstacle {
+    if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
+    const target = this.#target(routed, tried)
+    if (target === undefined) return 'leader'
+    const route = this.#routes.to(target)
+    return ticket === undefined || this.#order.mayGo(ticket, route, nowMs) ? route : 'earlier-replies'
+  }
+
+  /** Throws if the call has no time left. */
+  #waitFor(obstacle: Obstacle, search: Search): Promise<unknown> {
+    const leftMs = Math.min(search.giveUpMs, search.endMs) - this.#clock.nowMs()
+    if (leftMs <= 0) throw this.#finalError(search)
+    const waitMs = obstacle === 'turn' ? leftMs : Math.min(leftMs, RETRY_MS)
+    return obstacle === 'leader' || search.ticket === undefined
+      ? this.#registry.leaderChanges.next(search.routed.group, waitMs, this.#clock)
+      : this.#order.turns.next(search.ticket, waitMs, this.#clock)
+  }
+
+  async #forward<Request, Reply>(
+    route: Route,
+    call: Call<Request, Reply>,
+    request: Request,
+    { routed: { group }, effect }: Search,
+    timeoutMs: number,
+    { holder, signal }: Caller,
+  ): Promise<Reply> {
+    const routeAbort = effect === 'not-idempotent' ? undefined : this.#abortOf(route)
+    const send = (abort: { readonly signal: AbortSignal } | undefined) =>
+      this.calls.at(route.to, call, request, { group, timeoutMs: timeoutMs + HOP_MS, abort, holder })
+    const reply = await (signal === undefined
+      ? send(routeAbort)
+      : withAbort(new AbortController(), [signal, routeAbort?.signal], (either) => send({ signal: either })))
+    this.#hint(group, route.to)
+    return reply
+  }
+
+  #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
+    const { group } = routed
+    const isCutOff = this.isCutOff(group)
+    const leader = isCutOff ? this.#hinted(group) : this.leaderOf(group)
+    // A call to a suspected leader would leave its outcome unknown for seconds.
+    if (leader !== undefined && this.#reaches(leader)) return leader
+    if (!isCutOff && this.#registry.replica(group)?.paxos.isVoter === true) return undefined
+    // Without a voter that hears the others, this broker would not notice an election, so it asks the replicas in turn.
+    const untried = this.#candidates(routed).filter(
+      (broker) => broker !== this.#self && !tried.has(broker) && this.#reaches(broker),
+    )
+    const next = untried.find((broker) => this.#routes.isWorking(broker)) ?? untried[0]
+    if (next === undefined) tried.clear()
+    else tried.add(next)
+    return next
+  }
+
+  /** A learner may lead before the metadata lists it as a replica. */
+  #candidates(routed: RoutedGroup): readonly BrokerId[] {
+    const learners = this.#metadata.partition(routed.group)?.placement.learners ?? []
+    const known = this.leaderOf(routed.group)
+    return [...(known === undefined ? [] : [known]), ...this.replicasOf(routed), ...learners]
+  }
+
+  /** Throws unless the call may be retried. */
+  #attemptFailed(error: unknown, route: Route, search: Search, startedMs: number): void {
+    const { routed, effect, ticket } = search
+    if (error instanceof PeerUnreachable || error instanceof PeerLost) this.#routes.failed(route)
+    if (isUnknown(error)) {
+      this.#hints.delete(routed.group)
+      if (effect === 'not-idempotent') throw replyLost(error)
+      if (effect === 'idempotent') search.lost = error
+    } else if (error instanceof PeerUnreachable) {
+      this.#hints.delete(routed.group)
+    } else if (error instanceof SynodError && isTransient(error, 'route')) {
+      search.refusal = error.code === 'not-enough-in-sync' ? error : undefined
+      const leader = error.facts['leader']
+      if (typeof leader === 'number') {
+        this.#hint(routed.group, leader as BrokerId)
+        this.#routes.extend(route, leader as BrokerId)
+      } else if (error.code !== 'not-enough-in-sync') this.#hints.delete(routed.group)
+    } else {
+      const isDecided = error instanceof SynodError && DECIDED.has(error.code)
+      throw search.lost === undefined || isDecided ? error : replyLost(search.lost)
+    }
+    if (ticket !== undefined) this.#order.refused(ticket)
+    if (!(error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
+  }
+
+  #hint(group: GroupId, leader: BrokerId): void {
+    if (this.#hints.size >= HINTS_MAX) this.#hints.clear()
+    this.#hints.set(group, leader)
+  }
+
+  #finalError({ routed, lost, refusal }: Search): SynodError {
+    if (lost !== undefined) return replyLost(lost)
+    const replicas = this.replicasOf(routed)
+    return refusal ?? leaderless(replicas.filter((broker) => this.#reaches(broker)).length, replicas.length)
+  }
+}
+
+/** The call may have run, or may still run. */
+function isUnknown(error: unknown): error is Error {
+  return error instanceof PeerLost || (error instanceof SynodError && error.code === 'outcome-unknown')
+}

@@ -1,0 +1,229 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { LogIndex } from '../index/log-index.ts'
+import { encodeFloor, readGarbage, type Floor } from '../index/rows.ts'
+import type { JournalWriter } from '../journal/journal-writer.ts'
+import type { KeyValue } from '../key-value.ts'
+import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
+import type { StoreTuning } from '../options.ts'
+import { Throttle, type ThrottleOptions } from './throttle.ts'
+
+/** Minimum size of a journal record: its key plus the header of a value with one entry. */
+const RECORD_BYTES_MIN = 80
+/**
+ * Every window costs a flush of LevelDB's write buffer. To keep up with writes, a window therefore grows to an eighth
+ * of the new garbage, up to eight times its normal size. Garbage left by earlier passes does not count: it is spread
+ * thinly among live records, which would hide the dense ranges in a large window.
+ */
+const WINDOW_SHARE = 1 / 8
+const WINDOW_GROWTH_MAX = 8
+/** A new pass starts when the new garbage reaches this share of the garbage that the last pass left. */
+const GROWTH_SHARE = 1 / 4
+/** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
+const FREED_GROUPS_MAX = 64
+
+export interface CollectorOptions extends ThrottleOptions {
+  readonly tuning: StoreTuning
+  /** The number of existing groups, and the LSN at which that number is valid. */
+  readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
+  readonly durableLsn: () => number
+  readonly nowMs: () => number
+  readonly writer: JournalWriter
+  /** Called after a change to the index's pending layer. */
+  readonly onChange: () => void
+  /** A pass failed. Collection stops until the next restart, because the garbage rows may be wrong. */
+  readonly onStopped: (error: unknown) => void
+}
+
+interface Window {
+  readonly fromLsn: number
+  readonly toLsn: number
+  /** LSNs of the garbage records, ascending. */
+  readonly lsns: readonly number[]
+  /** Keys of the garbage rows in the index, including damaged rows. */
+  readonly rowKeys: readonly Uint8Array[]
+  readonly garbageBytes: number
+  /** Size of the LSN range on disk, including garbage. */
+  readonly bytes: number
+}
+
+/**
+ * Deletes superseded journal records (rule J3 in ../DESIGN.md) and reclaims their disk space.
+ * A deleted key takes up space until LevelDB rewrites its file. The collector works on one window of the journal at a
+ * time, so that writes never stall for long. It frees a window if enough of it is garbage, and deletes the garbage rows
+ * last, so that the work is repeated after a crash.
+ * It persists a floor before it deletes a record, so a missing LSN above the floor always means damage (J4). The floor
+ * never exceeds the LSN that the index has in synced tables, and stays below the newest record.
+ */
+export class Collector {
+  readonly #journal: KeyValue
+  readonly #index: LogIndex
+  readonly #options: CollectorOptions
+  #floor: Floor
+  /** True until the first pass, because the amount of garbage left by the previous process is unknown. */
+  #isUncounted = true
+  /** Garbage that the last pass found but did not free. */
+  #left = { count: 0, bytes: 0 }
+  readonly #freedGroups: GroupId[] = []
+  #running: Promise<void> | undefined
+  readonly #throttle: Throttle
+
+  constructor(journal: KeyValue, index: LogIndex, floor: Floor, options: CollectorOptions) {
+    this.#journal = journal
+    this.#index = index
+    this.#floor = floor
+    this.#options = options
+    this.#throttle = new Throttle(options)
+  }
+
+  /** Starts a background pass if there is enough garbage. Call it after an index batch. */
+  startWhenDue(): void {
+    if (this.#running !== undefined || this.#throttle.isStopped || !this.#isDue) return
+    this.#running = this.#collect()
+      .catch((error: unknown) => {
+        this.#throttle.stop()
+        this.#options.onStopped(error)
+      })
+      .finally(() => (this.#running = undefined))
+  }
+
+  /** Requests a compaction of the group's index ranges, in which the next index batch deletes many rows. */
+  addFreedGroup(group: GroupId): void {
+    if (this.#freedGroups.length < FREED_GROUPS_MAX) this.#freedGroups.push(group)
+  }
+
+  /** Resolves when the current window is finished. */
+  async stop(): Promise<void> {
+    this.#throttle.stop()
+    await this.#running
+  }
+
+  get #isDue(): boolean {
+    const { sweepCountMin, sweepBytesMin } = this.#options.tuning
+    const { count, bytes } = this.#index.newGarbage
+    return (
+      this.#isUncounted ||
+      this.#freedGroups.length > 0 ||
+      count >= Math.max(sweepCountMin, this.#left.count * GROWTH_SHARE) ||
+      bytes >= Math.max(sweepBytesMin, this.#left.bytes * GROWTH_SHARE)
+    )
+  }
+
+  async #collect(): Promise<void> {
+    this.#isUncounted = false
+    const newBytes = this.#index.newGarbage.bytes
+    this.#index.newGarbage = { count: 0, bytes: 0 }
+    const left = { count: 0, bytes: 0 }
+    const hasGarbage = (await this.#garbage(1, this.#options.durableLsn(), 1)).length > 0
+    if (!hasGarbage && this.#freedGroups.length === 0) return
+    await this.#index.settle()
+    await this.#compactFreedGroups()
+    // Values must be in tables before their deletes are written, or the deletes free nothing.
+    await this.#compact(this.#journal, { from: FLOOR_KEY, below: FLOOR_KEY })
+    const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
+    let fromLsn = 1
+    while (!this.#throttle.isStopped) {
+      // Include garbage created during this pass. With a short retention, that is most of it.
+      const windowBytes = this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
+      const window = await this.#nextWindow(fromLsn, floorLsn, windowBytes)
+      if (window === undefined) break
+      if (window.garbageBytes >= window.bytes * this.#options.tuning.sweepShareMin)
+        await this.#free(window, floorLsn)
+      else {
+        left.count += window.lsns.length
+        left.bytes += window.garbageBytes
+      }
+      fromLsn = window.toLsn + 1
+    }
+    this.#left = left
+  }
+
+  #windowBytes(garbageBytes: number): number {
+    const { sweepWindowBytes } = this.#options.tuning
+    return Math.min(
+      Math.max(sweepWindowBytes, garbageBytes * WINDOW_SHARE),
+      sweepWindowBytes * WINDOW_GROWTH_MAX,
+    )
+  }
+
+  /** Returns the window that starts with the first garbage record at or after `fromLsn`. */
+  async #nextWindow(fromLsn: number, floorLsn: number, windowBytes: number): Promise<Window | undefined> {
+    const { sweepCountMax, sweepWindowCountMax } = this.#options.tuning
+    const first = (await this.#garbage(fromLsn, floorLsn, 1))[0]
+    if (first === undefined) return undefined
+    const start = numberOf(first.key)
+    let toLsn = floorLsn
+    let bytes = await this.#bytesOf(start, toLsn)
+    while (bytes > windowBytes && toLsn > start) {
+      toLsn = start + Math.floor((toLsn - start) / 2)
+      bytes = await this.#bytesOf(start, toLsn)
+    }
+    const measuredLsn = toLsn
+    const lsns: number[] = []
+    const rowKeys: Uint8Array[] = []
+    let garbageBytes = 0
+    for (let from = start; from <= toLsn;) {
+      const page = await this.#garbage(from, toLsn, sweepCountMax)
+      for (const { key, value } of page) {
+        rowKeys.push(key)
+        const valueBytes = readGarbage(key, value)
+        // Never delete a record because of a damaged row. The next index rebuild finds the garbage again.
+        if (valueBytes === undefined) continue
+        lsns.push(numberOf(key))
+        garbageBytes += Math.max(valueBytes, RECORD_BYTES_MIN)
+      }
+      from = page.length < sweepCountMax ? toLsn + 1 : numberOf(page.at(-1)?.key ?? recordKey(toLsn)) + 1
+      if (rowKeys.length >= sweepWindowCountMax) toLsn = from - 1
+    }
+    // The window ended early. Measure it again, or its share of garbage would always seem too low.
+    if (toLsn < measuredLsn) bytes = await this.#bytesOf(start, toLsn)
+    return { fromLsn: start, toLsn, lsns, rowKeys, garbageBytes, bytes }
+  }
+
+  async #free(window: Window, floorLsn: number): Promise<void> {
+    await this.#throttle.yieldToWrites()
+    if (this.#throttle.isStopped) return
+    await this.#raiseFloor(floorLsn)
+    const { sweepCountMax } = this.#options.tuning
+    for (let at = 0; at < window.lsns.length; at += sweepCountMax)
+      await this.#options.writer.delete(window.lsns.slice(at, at + sweepCountMax).map(recordKey))
+    await this.#compact(this.#journal, {
+      from: recordKey(window.fromLsn),
+      below: recordKey(window.toLsn + 1),
+    })
+    this.#index.pending.addOperations(window.rowKeys.map((key) => ({ type: 'del', key })))
+    this.#options.onChange()
+  }
+
+  async #compactFreedGroups(): Promise<void> {
+    for (const group of this.#freedGroups.splice(0)) {
+      for (const tag of [INDEX_TAG.RUN, INDEX_TAG.MARK, INDEX_TAG.MACHINE]) {
+        if (this.#throttle.isStopped) return
+        await this.#compact(this.#index.base, groupRange(tag, group))
+      }
+    }
+  }
+
+  /** Pauses for as long as the compaction took, so that writers have the disk at least half of the time. */
+  async #compact(database: KeyValue, range: Parameters<KeyValue['compact']>[0]): Promise<void> {
+    const { nowMs } = this.#options
+    const startedAtMs = nowMs()
+    await database.compact(range)
+    await this.#throttle.pause(nowMs() - startedAtMs)
+  }
+
+  #garbage(fromLsn: number, toLsn: number, countMax: number): ReturnType<KeyValue['scan']> {
+    return this.#index.base.scan({ from: garbageKey(fromLsn), below: garbageKey(toLsn + 1), countMax })
+  }
+
+  #bytesOf(fromLsn: number, toLsn: number): Promise<number> {
+    return this.#journal.sizeOf({ from: recordKey(fromLsn), below: recordKey(toLsn + 1) })
+  }
+
+  async #raiseFloor(lsn: number): Promise<void> {
+    if (lsn <= this.#floor.lsn) return
+    const { groupCount, lastLsn } = this.#options.countGroups()
+    const floor = { lsn, groupCount, atLsn: lastLsn }
+    await this.#options.writer.put(FLOOR_KEY, encodeFloor(FLOOR_KEY, floor))
+    this.#floor = floor
+  }
+}

@@ -1,0 +1,141 @@
+import type { GroupId } from '../../../base/ids.ts'
+import type { Collector } from './collector.ts'
+import { scanPages, type KeyValue } from '../key-value.ts'
+import { deletedKey, groupNumberOf, groupRange, INDEX_TAG } from '../keys.ts'
+import type { LogIndex } from '../index/log-index.ts'
+import { encodeDeleted, readPart, readRun, runBytes, type DeletedRow } from '../index/rows.ts'
+import { freeTrimmed, type Budget } from './trimmer.ts'
+
+/** Compacting a group's index ranges pays off from this many rows (about 1 MiB). */
+const COMPACTED_ROW_COUNT_MIN = 4_096
+/** Rows freed per row written. Greater than one, so that a backlog shrinks under load. */
+const FREED_PER_WRITTEN = 2
+/** Maximum step size as a multiple of the minimum. Deletes wait in memory, and too many would block the journal. */
+const STEP_GROWTH_MAX = 32
+/** Rows read per database call, so that the writer never stalls. */
+const PAGE_COUNT_MAX = 1_000
+/** Sweeping a group mostly waits for the database. A hundred groups took seconds when swept sequentially. */
+const CONCURRENT_SWEEPS = 16
+
+interface UnfreedGroup {
+  readonly row: DeletedRow
+  /** Rows found since startup. */
+  rowCount: number
+}
+
+/**
+ * Frees the index rows of deleted groups and trimmed logs in small steps, and marks their journal records as garbage.
+ */
+export class Sweeper {
+  readonly #index: LogIndex
+  readonly #collector: Collector
+  readonly #stepCountMin: number
+  /** Deleted groups that may still have rows. */
+  readonly #unfreed: Map<GroupId, UnfreedGroup>
+
+  /** `stepCountMin` is the number of rows that a step may free even if none were written. */
+  constructor(
+    index: LogIndex,
+    collector: Collector,
+    start: { readonly unfreed: ReadonlyMap<GroupId, DeletedRow>; readonly stepCountMin: number },
+  ) {
+    this.#index = index
+    this.#collector = collector
+    this.#stepCountMin = start.stepCountMin
+    this.#unfreed = new Map(Array.from(start.unfreed, ([group, row]) => [group, { row, rowCount: 0 }]))
+  }
+
+  addDeleted(group: GroupId, row: DeletedRow): void {
+    this.#unfreed.set(group, { row, rowCount: 1 })
+  }
+
+  /**
+   * Frees a bounded number of rows. Call it between index batches, with the number of rows that the last batch wrote.
+   * Deleted groups and trimmed logs share the budget equally. An unfinished group moves to the end of its queue.
+   */
+  async step(base: KeyValue, writtenCount: number): Promise<void> {
+    this.#collector.startWhenDue()
+    const countMax = Math.min(
+      Math.max(writtenCount * FREED_PER_WRITTEN, this.#stepCountMin),
+      this.#stepCountMin * STEP_GROWTH_MAX,
+    )
+    const deletedMax = this.#index.trimmed.size === 0 ? countMax : Math.ceil(countMax / 2)
+    const budget = { left: deletedMax, pageCount: PAGE_COUNT_MAX }
+    await sweepEach([...this.#unfreed.keys()], budget, (group) => this.#freeDeleted(base, group, budget))
+    budget.left += countMax - deletedMax
+    await sweepEach([...this.#index.trimmed], budget, (group) => this.#freeTrimmed(base, group, budget))
+  }
+
+  async #freeDeleted(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
+    const unfreed = this.#unfreed.get(group)
+    if (unfreed === undefined) return
+    const isDone = await this.#freeRows(base, group, unfreed, budget)
+    this.#unfreed.delete(group)
+    if (!isDone) {
+      this.#unfreed.set(group, unfreed)
+      return
+    }
+    if (unfreed.rowCount === 0) this.#markFreed(group, unfreed.row)
+    if (unfreed.rowCount >= COMPACTED_ROW_COUNT_MIN) this.#collector.addFreedGroup(group)
+  }
+
+  async #freeTrimmed(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
+    const { trimmed, groups } = this.#index
+    // Remove the group first, so that a concurrent trim queues it again.
+    trimmed.delete(group)
+    const log = groups.get(group)
+    if (log !== undefined && !(await freeTrimmed(base, this.#index, log, budget))) trimmed.add(group)
+    // Each group costs at least one row, so that a step over many groups stays short.
+    budget.left--
+  }
+
+  async stop(): Promise<void> {
+    await this.#collector.stop()
+  }
+
+  /** Returns true if the group has no rows left. */
+  async #freeRows(base: KeyValue, group: GroupId, unfreed: UnfreedGroup, budget: Budget): Promise<boolean> {
+    const { pending } = this.#index
+    const { RUN, REPAIRED, MARK, MACHINE, CHECKPOINT } = INDEX_TAG
+    for (const tag of [RUN, REPAIRED, MARK, MACHINE, CHECKPOINT]) {
+      for await (const page of scanPages(base, { ...groupRange(tag, group), countMax: budget.pageCount })) {
+        const rows = page.slice(0, Math.max(0, budget.left))
+        budget.left -= rows.length
+        unfreed.rowCount += rows.length
+        pending.addOperations(rows.map(({ key }) => ({ type: 'del', key })))
+        for (const { key, value } of rows) {
+          const run = tag === RUN || tag === REPAIRED ? readRun(key, groupNumberOf(key), value) : undefined
+          if (run !== undefined) pending.addGarbage(run.lsn, runBytes(run))
+          const part = tag === CHECKPOINT ? readPart(key, value) : undefined
+          if (part !== undefined) pending.addGarbage(part.lsn, part.byteLength)
+        }
+        if (rows.length < page.length) return false
+      }
+    }
+    return true
+  }
+
+  /**
+   * The group had no rows at startup. That state is durable, so later startups can skip the group. The deletion record
+   * stays in the journal permanently: without it, a leaked older record could bring the group back in a rebuild.
+   */
+  #markFreed(group: GroupId, row: DeletedRow): void {
+    const key = deletedKey(group)
+    this.#index.pending.addOperations([
+      { type: 'put', key, value: encodeDeleted(key, { ...row, isFreed: true }) },
+    ])
+  }
+}
+
+/** Sweeps several groups at a time until the budget is spent. The page size divides the remaining budget among them. */
+async function sweepEach(
+  groups: readonly GroupId[],
+  budget: Budget,
+  sweep: (group: GroupId) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < groups.length && budget.left > 0; at += CONCURRENT_SWEEPS) {
+    const some = groups.slice(at, at + CONCURRENT_SWEEPS)
+    budget.pageCount = Math.min(PAGE_COUNT_MAX, Math.ceil(budget.left / some.length))
+    await Promise.all(some.map(sweep))
+  }
+}

@@ -1,0 +1,276 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import type { StateRecord } from '../../../consensus/paxos/state.ts'
+import type { GroupId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import {
+  runBytes,
+  type DeletedRow,
+  type Run,
+  type CheckpointPart,
+  type Head,
+  type AppliedProgress,
+  type IndexedPersist,
+} from './rows.ts'
+import type { Operation } from '../key-value.ts'
+import type { OffsetMark } from '../log-store.ts'
+
+const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
+
+/** The store's in-memory state of one group. The state record is shared with the Paxos core. */
+export interface GroupLog {
+  readonly group: GroupId
+  /** LSN of the group's first record. */
+  readonly firstLsn: number
+  lastLsn: number
+  /** Undefined only during journal replay. */
+  state: StateRecord | undefined
+  stateLsn: number
+  stateRunFirst: number
+  lastSlot: number
+  /** LSN of the last record that truncated the log. A read uses it to detect a concurrent truncation. */
+  cutLsn: number
+  /** Chain value at `lastSlot`. Undefined after a truncation, when it must be read from the index. */
+  chain: number | undefined
+  /** Approximate size of the entries. Truncations are not subtracted. */
+  bytes: number
+  applied: AppliedProgress
+  /** Locations of repaired entries, by slot. Undefined until the first repair. */
+  repaired: Map<number, Run> | undefined
+  /**
+   * Recovery only: the index holds a newer state of this group than the record being replayed. `lastSlot` is then
+   * unreliable, so every record must truncate.
+   */
+  isAhead: boolean
+}
+
+export function newGroupLog(group: GroupId, firstLsn: number): GroupLog {
+  return {
+    group,
+    firstLsn,
+    lastLsn: 0,
+    state: undefined,
+    stateLsn: 0,
+    stateRunFirst: 0,
+    lastSlot: 0,
+    cutLsn: 0,
+    chain: undefined,
+    bytes: 0,
+    applied: NOTHING_APPLIED,
+    repaired: undefined,
+    isAhead: false,
+  }
+}
+
+export function groupLogOf(group: GroupId, head: Head): GroupLog {
+  return { ...newGroupLog(group, head.firstLsn), ...head }
+}
+
+/**
+ * Applies a journal record to a group, both at run time and during replay (J5). An entry replaces all entries at its
+ * slot and above. A state record truncates the log to `lastSlot`. The log then ends at the persist's last entry or, if
+ * there is none, at the state record's `lastSlot`. A repair changes only the location of one entry.
+ */
+export function changeGroup(log: GroupLog, changes: GroupChanges, persist: IndexedPersist): void {
+  const { lsn, state, run, part } = persist
+  log.lastLsn = Math.max(log.lastLsn, lsn)
+  changes.isHeadChanged = true
+  if (part !== undefined) return changes.addPart(part)
+  if (persist.isRepair) return repairSlot(log, changes, persist)
+  invariant(state !== undefined || run !== undefined, 'A persist holds a state record or entries.')
+  const cutFrom = Math.min(state === undefined ? Infinity : state.lastSlot + 1, run?.first ?? Infinity)
+  if (log.isAhead || cutFrom <= log.lastSlot) {
+    changes.cut(cutFrom, lsn)
+    log.cutLsn = lsn
+  }
+  const firstSlot = state?.logStart.slot ?? firstSlotOf(log)
+  if (log.isAhead || cutFrom <= log.lastSlot || firstSlot !== firstSlotOf(log))
+    dropRepairs(log, changes, { cutFrom, firstSlot, lsn })
+  if (state !== undefined) {
+    if (log.stateLsn !== 0 && log.stateLsn < lsn) changes.supersedeState(log.stateLsn, log.stateRunFirst)
+    log.state = state
+    log.stateLsn = lsn
+    log.stateRunFirst = run?.first ?? 0
+  }
+  if (run !== undefined) {
+    changes.addRun(run)
+    log.lastSlot = run.last
+    log.chain = persist.lastChain
+  } else if (state !== undefined && (log.isAhead || state.lastSlot !== log.lastSlot)) {
+    log.lastSlot = state.lastSlot
+    log.chain = undefined
+  }
+  // A log that is reset at its own last slot may have had a different entry there.
+  if (run === undefined && state !== undefined && log.lastSlot === emptyThrough(state))
+    log.chain = state.logStart.chain
+  log.bytes += persist.bytes
+}
+
+function repairSlot(log: GroupLog, changes: GroupChanges, { lsn, run, bytes }: IndexedPersist): void {
+  invariant(run !== undefined && run.first === run.last, 'A repair holds one entry.')
+  const older = log.repaired?.get(run.first)
+  // During replay, the index may already hold a newer repair.
+  if (older === undefined || older.lsn < lsn) {
+    log.repaired ??= new Map()
+    log.repaired.set(run.first, run)
+    changes.addRepair(run, older)
+  }
+  log.bytes += bytes
+}
+
+/** Drops older repairs of the slots that this record truncates or trims. */
+function dropRepairs(
+  log: GroupLog,
+  changes: GroupChanges,
+  { cutFrom, firstSlot, lsn }: { readonly cutFrom: number; readonly firstSlot: number; readonly lsn: number },
+): void {
+  if (log.repaired === undefined) return
+  for (const [slot, run] of log.repaired) {
+    if ((slot >= firstSlot && slot < cutFrom) || run.lsn > lsn) continue
+    log.repaired.delete(slot)
+    changes.dropRepair(run)
+  }
+}
+
+/** The first slot that has not been trimmed. */
+export function firstSlotOf(log: GroupLog): number {
+  return log.state?.logStart.slot ?? 1
+}
+
+/** The last slot of the log if it has no entries. */
+export function emptyThrough(state: StateRecord): number {
+  return state.logStart.slot - 1
+}
+
+/** Slot of the newest checkpoint in a state record. */
+export function newestCheckpoint({ logStart, checkpoints }: StateRecord): number {
+  return checkpoints.at(-1)?.slot ?? logStart.slot
+}
+
+/** Approximate memory overhead of a pending row. */
+const ROW_BYTES = 48
+
+/** Approximate memory size of a pending offset mark. */
+const MARK_BYTES = 64
+
+/** Approximate size of a journal value that holds only a state record. */
+export const STATE_VALUE_BYTES = 256
+
+/** The changes to one group within one index batch. */
+export class GroupChanges {
+  isHeadChanged = false
+  /** Live runs, ascending. A run that is truncated within the same batch never reaches the database. */
+  readonly runs: Run[] = []
+  /** Runs of older batches are dead from this slot on, if their LSN is below `cutLsn`. */
+  cutFrom = Infinity
+  cutLsn = 0
+  readonly droppedRuns: Run[] = []
+  /** `runFirst` is the first slot of the run in the same journal record, or 0 if there is none. */
+  readonly supersededStates: { readonly lsn: number; readonly runFirst: number }[] = []
+  /** Keyed by slot. Undefined deletes the repair. */
+  readonly repairs = new Map<number, Run | undefined>()
+  marks: OffsetMark[] = []
+  readonly parts: CheckpointPart[] = []
+  applied: AppliedProgress | undefined
+  /** Keyed by the row's key as latin1. An undefined value deletes the row. */
+  readonly machineRows = new Map<
+    string,
+    { readonly key: Uint8Array; readonly value: Uint8Array | undefined }
+  >()
+  /** The batch deletes all older rows of the state machine. */
+  isMachineReset = false
+  deleted: DeletedRow | undefined
+  readonly #layer: IndexLayer
+
+  constructor(layer: IndexLayer) {
+    this.#layer = layer
+  }
+
+  addRun(run: Run): void {
+    this.runs.push(run)
+    this.#layer.bytes += run.value.length + ROW_BYTES
+  }
+
+  cut(fromSlot: number, lsn: number): void {
+    for (let last = this.runs.at(-1); last !== undefined && last.first >= fromSlot; last = this.runs.at(-1)) {
+      this.droppedRuns.push(last)
+      this.runs.pop()
+    }
+    this.cutFrom = Math.min(this.cutFrom, fromSlot)
+    this.cutLsn = Math.max(this.cutLsn, lsn)
+  }
+
+  /** `older` is an earlier repair of the same slot. */
+  addRepair(run: Run, older: Run | undefined): void {
+    if (older !== undefined) this.dropRepair(older)
+    this.repairs.set(run.first, run)
+    this.#layer.bytes += run.value.length + ROW_BYTES
+  }
+
+  dropRepair(run: Run): void {
+    this.repairs.set(run.first, undefined)
+    this.#layer.addGarbage(run.lsn, runBytes(run))
+  }
+
+  supersedeState(lsn: number, runFirst: number): void {
+    if (runFirst === 0) this.#layer.addGarbage(lsn, STATE_VALUE_BYTES)
+    else this.supersededStates.push({ lsn, runFirst })
+  }
+
+  addMarks(marks: readonly OffsetMark[]): void {
+    for (const mark of marks) this.marks.push(mark)
+    this.#layer.bytes += marks.length * MARK_BYTES
+  }
+
+  addPart(part: CheckpointPart): void {
+    this.parts.push(part)
+    this.#layer.bytes += 28 + ROW_BYTES
+  }
+
+  /** Discards the pending rows and marks, because a checkpoint has replaced the log that produced them. */
+  resetMachine(): void {
+    this.isMachineReset = true
+    this.machineRows.clear()
+    this.marks = []
+  }
+
+  putMachineRow(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.machineRows.set(asBuffer(key).toString('latin1'), { key, value })
+    this.#layer.bytes += key.length + (value?.length ?? 0) + ROW_BYTES
+  }
+}
+
+/** Index changes that are buffered in memory and then written as one batch. */
+export class IndexLayer {
+  readonly groups = new Map<GroupId, GroupChanges>()
+  /** LSNs that the index no longer refers to, with the approximate size of their records. */
+  readonly garbage = new Map<number, number>()
+  /** Operations that are written unchanged, such as the deletion of freed rows. */
+  readonly operations: Operation[] = []
+  bytes = 0
+
+  get isEmpty(): boolean {
+    return this.groups.size === 0 && this.garbage.size === 0 && this.operations.length === 0
+  }
+
+  of(log: GroupLog): GroupChanges {
+    let changes = this.groups.get(log.group)
+    if (changes === undefined) {
+      changes = new GroupChanges(this)
+      this.groups.set(log.group, changes)
+      this.bytes += 4 * ROW_BYTES
+    }
+    return changes
+  }
+
+  addGarbage(lsn: number, valueBytes: number): void {
+    this.garbage.set(lsn, Math.max(valueBytes, this.garbage.get(lsn) ?? 0))
+    this.bytes += ROW_BYTES
+  }
+
+  addOperations(operations: readonly Operation[]): void {
+    for (const operation of operations) {
+      this.operations.push(operation)
+      this.bytes += operation.key.length + ROW_BYTES
+    }
+  }
+}

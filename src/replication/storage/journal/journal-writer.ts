@@ -1,0 +1,199 @@
+import { invariant } from '../../../base/invariant.ts'
+import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
+import type { StoreOptions, StoreTuning } from '../options.ts'
+
+/** One atomic change of the journal database. */
+export interface JournalItem {
+  readonly operations: readonly Operation[]
+  readonly bytes: number
+  /** False for deletions of garbage, which are simply repeated if a crash undoes them. */
+  readonly needsSync: boolean
+  /** 0 if the item is not a record. */
+  readonly lsn: number
+  /** Updates the index. Runs before any `onDurable` of the batch. */
+  readonly record: () => void
+  /** Called after `record` of the whole batch, in queue order. */
+  readonly onDurable: () => void
+  /** The journal failed: the outcome of the item is unknown. */
+  readonly onFailed: (error: Error) => void
+}
+
+export interface JournalWriterOptions extends Pick<StoreOptions, 'nowMs' | 'onSync' | 'onIdle'> {
+  readonly tuning: StoreTuning
+  /** Backpressure from the index: false delays the next batch until `wake` is called. */
+  readonly mayWrite: () => boolean
+  readonly fail: (error: Error) => void
+}
+
+interface Queued {
+  readonly item: JournalItem
+  readonly queuedAtMs: number
+  readonly afterwards: (() => void)[]
+}
+
+/**
+ * The journal's only writer, with group commit: one batch is in flight, and items queued meanwhile form the next one.
+ * An item is never split, so a persist is atomic. The first error is fatal, because LevelDB keeps acknowledging writes
+ * after a failed one and then loses them.
+ */
+export class JournalWriter {
+  durableLsn = 0
+  journalBytes = 0
+  syncCount = 0
+  syncedWriteCount = 0
+  pendingBytes = 0
+  readonly #journal: KeyValue
+  readonly #options: JournalWriterOptions
+  #queue: Queued[] = []
+  #inFlight: readonly Queued[] = []
+  #isScheduled = false
+  #failure: Error | undefined
+  #idleWaiters: (() => void)[] = []
+
+  constructor(journal: KeyValue, options: JournalWriterOptions) {
+    this.#journal = journal
+    this.#options = options
+  }
+
+  /** Whether any item is queued or in flight. */
+  get isBusy(): boolean {
+    return this.#queue.length > 0 || this.#inFlight.length > 0
+  }
+
+  get oldestPendingMs(): number {
+    const oldest = this.#inFlight[0] ?? this.#queue[0]
+    return oldest === undefined ? 0 : Math.max(0, this.#options.nowMs() - oldest.queuedAtMs)
+  }
+
+  push(item: JournalItem): void {
+    if (this.#failure !== undefined) return item.onFailed(this.#failure)
+    if (this.pendingBytes + item.bytes > this.#options.tuning.pendingBytesMax && this.isBusy) {
+      const error = new Error(
+        `The disk cannot keep up: ${this.pendingBytes} bytes are waiting to be written.`,
+      )
+      this.#options.fail(error)
+      return item.onFailed(error)
+    }
+    this.pendingBytes += item.bytes
+    this.#queue.push({ item, queuedAtMs: this.#options.nowMs(), afterwards: [] })
+    this.#schedule()
+  }
+
+  /** Resolves when the value is durable. For `lsn` and `record`, see `JournalItem`. */
+  put(key: Uint8Array, value: Uint8Array, lsn = 0, record = () => {}): Promise<void> {
+    const operations = [{ type: 'put', key, value }] as const
+    return new Promise((onDurable, onFailed) => {
+      this.push({ operations, bytes: value.length, needsSync: true, lsn, record, onDurable, onFailed })
+    })
+  }
+
+  /** Deletes garbage without a sync. */
+  delete(keys: readonly Uint8Array[]): Promise<void> {
+    const operations = keys.map((key): Operation => ({ type: 'del', key }))
+    const bytes = operationBytes(operations)
+    return new Promise((onDurable, onFailed) => {
+      this.push({ operations, bytes, needsSync: false, lsn: 0, record: () => {}, onDurable, onFailed })
+    })
+  }
+
+  /** Calls `run` as soon as all items pushed so far are durable, which may be immediately. */
+  afterPending(run: () => void): void {
+    if (this.#failure !== undefined) return
+    const last = this.#queue.at(-1) ?? this.#inFlight.at(-1)
+    if (last === undefined) run()
+    else last.afterwards.push(run)
+  }
+
+  /** Call it when `mayWrite` may have become true. */
+  wake(): void {
+    if (this.#queue.length > 0) this.#schedule()
+  }
+
+  /** Resolves when the writer is idle or has failed. */
+  async drained(): Promise<void> {
+    while (this.isBusy && this.#failure === undefined) {
+      await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
+    }
+  }
+
+  /** Fails all pending and future items. */
+  stop(error: Error): void {
+    if (this.#failure !== undefined) return
+    this.#failure = error
+    const lost = [...this.#inFlight, ...this.#queue]
+    this.#queue = []
+    for (const { item } of lost) item.onFailed(error)
+    this.#wakeWaiters()
+  }
+
+  /** Waits one microtask, so that appends from the same tick share a sync without delaying a single write. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#inFlight.length > 0) return
+    this.#isScheduled = true
+    queueMicrotask(() => {
+      this.#isScheduled = false
+      void this.#write()
+    })
+  }
+
+  async #write(): Promise<void> {
+    if (this.#failure !== undefined || this.#inFlight.length > 0 || this.#queue.length === 0) return
+    if (!this.#options.mayWrite()) return
+    const batch = this.#takeBatch()
+    this.#inFlight = batch
+    const operations =
+      batch.length === 1 ? (batch[0]?.item.operations ?? []) : batch.flatMap(({ item }) => item.operations)
+    const sync = batch.some(({ item }) => item.needsSync)
+    const startedAtMs = this.#options.nowMs()
+    try {
+      await this.#journal.batch(operations, { sync })
+      if (this.#failure !== undefined) return
+      this.#finish(batch, sync, this.#options.nowMs() - startedAtMs)
+    } catch (error) {
+      this.#options.fail(error instanceof Error ? error : new Error(String(error)))
+    }
+  }
+
+  #finish(batch: readonly Queued[], sync: boolean, durationMs: number): void {
+    let bytes = 0
+    for (const { item, afterwards } of batch) {
+      bytes += item.bytes
+      invariant(
+        item.lsn === 0 || item.lsn > this.durableLsn,
+        'Records become durable in the order of their LSNs.',
+      )
+      item.record()
+      if (item.lsn !== 0) this.durableLsn = item.lsn
+      for (const run of afterwards) run()
+    }
+    this.#inFlight = []
+    this.pendingBytes -= bytes
+    this.journalBytes += bytes
+    if (sync) {
+      this.syncCount++
+      this.syncedWriteCount += batch.length
+      this.#options.onSync?.({ durationMs, writeCount: batch.length, bytes })
+    }
+    for (const { item } of batch) item.onDurable()
+    this.#options.onIdle?.()
+    if (this.#queue.length > 0) this.#schedule()
+    else this.#wakeWaiters()
+  }
+
+  #takeBatch(): readonly Queued[] {
+    let bytes = 0
+    let count = 0
+    for (const { item } of this.#queue) {
+      if (count > 0 && bytes + item.bytes > this.#options.tuning.batchBytesMax) break
+      bytes += item.bytes
+      count++
+    }
+    return this.#queue.splice(0, count)
+  }
+
+  #wakeWaiters(): void {
+    const waiters = this.#idleWaiters
+    this.#idleWaiters = []
+    for (const wake of waiters) wake()
+  }
+}

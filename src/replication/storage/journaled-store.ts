@@ -1,0 +1,316 @@
+import type { GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import { Collector } from './gc/collector.ts'
+import { PERMANENT, groupOf } from './gc/group-incarnations.ts'
+import { Scrub } from './gc/scrub.ts'
+import { Sweeper } from './gc/sweeper.ts'
+import { identityPut, openIdentity } from './identity.ts'
+import { IndexFlusher } from './index/index-flusher.ts'
+import { IndexGuard } from './index/index-guard.ts'
+import { LogIndex } from './index/log-index.ts'
+import { readMachineRows } from './index/machine-rows.ts'
+import { indexedParts } from './index/rows.ts'
+import { encodeDeletion, encodePersist, encodeStart, partsOf } from './journal/journal-record.ts'
+import { JournalWriter } from './journal/journal-writer.ts'
+import { recordKey } from './keys.ts'
+import type {
+  AppliedState,
+  DiskSpace,
+  JournalWrite,
+  LogStore,
+  RecoveredGroup,
+  Row,
+  ScrubResult,
+  StoreIdentity,
+  StoreUsage,
+} from './log-store.ts'
+import { MemoryNotes, readClean, type Notes } from './notes.ts'
+import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning, type StoreFiles } from './options.ts'
+import { StoreReader } from './read/store-reader.ts'
+import { recoverStore, type Recovered } from './recovery/recovery.ts'
+import { indexDamageOf } from './storage-errors.ts'
+
+/** The only implementation of LogStore, over LevelDB or in-memory databases. Reads are in the base class. */
+export class JournaledStore extends StoreReader implements LogStore {
+  readonly notes: Notes
+  readonly #files: StoreFiles
+  readonly #options: StoreOptions
+  readonly #tuning: StoreTuning
+  readonly #writer: JournalWriter
+  protected readonly guard: IndexGuard
+  readonly #scrub: Scrub
+  readonly #flusher: IndexFlusher
+  #identity: StoreIdentity
+  #assignedLsn = 0
+  /** LSN of the last durable record that belongs to a group. */
+  #lastGroupLsn = 0
+  #recoveredLsn = 0
+  #cleanLsn = 0
+  /** LSN of each existing group's first record, including records that are still queued. */
+  readonly #firstLsns = new Map<GroupId, number>()
+  #isClosed = false
+  #failure: Error | undefined
+
+  private constructor(files: StoreFiles, identity: StoreIdentity, options: StoreOptions) {
+    const tuning = { ...DEFAULT_STORE_TUNING, ...options.tuning }
+    super(
+      files.journal,
+      new LogIndex(files.index, { settleBytes: tuning.indexSettleBytes }),
+      options.onDamaged,
+    )
+    this.#files = files
+    this.notes = files.notes ?? new MemoryNotes()
+    this.#identity = identity
+    this.#options = options
+    this.#tuning = tuning
+    const fail = (error: unknown): void => this.#fail(error)
+    this.guard = new IndexGuard(this.index, {
+      setAside: files.setIndexAside,
+      warn: (sentence) => options.onWarning?.(sentence),
+      fail,
+    })
+    this.#flusher = new IndexFlusher(this.index, {
+      tuning,
+      schedule: options.schedule,
+      onFlushed: () => this.#writer.wake(),
+      fail,
+    })
+    this.#writer = new JournalWriter(files.journal, {
+      ...options,
+      tuning,
+      mayWrite: () => this.index.pendingBytes <= this.#tuning.indexPendingBytesMax,
+      fail,
+    })
+    this.#scrub = new Scrub({
+      index: this.index,
+      reader: this,
+      incarnations: this.incarnations,
+      oldestPendingMs: () => this.#writer.oldestPendingMs,
+      schedule: options.schedule,
+    })
+  }
+
+  /** Opens or formats a store. On DamagedStoreError or DataFolderError, the caller must close the databases. */
+  static async open(files: StoreFiles, options: StoreOptions): Promise<JournaledStore> {
+    const identity = await openIdentity(files, options)
+    return new JournaledStore(files, identity, options)
+  }
+
+  get identity(): StoreIdentity {
+    return this.#identity
+  }
+
+  get durableLsn(): number {
+    return this.#lastGroupLsn
+  }
+
+  get recoveredLsn(): number {
+    return this.#recoveredLsn
+  }
+
+  get hasLostWrites(): boolean {
+    return this.#recoveredLsn < this.#cleanLsn
+  }
+
+  /** Whether a write is queued or in flight. */
+  get isSyncing(): boolean {
+    return this.#writer.isBusy
+  }
+
+  async adoptCluster(clusterId: string): Promise<void> {
+    invariant(clusterId.length > 0, 'A cluster id is not empty.')
+    const { clusterId: present } = this.#identity
+    if (present === clusterId) return
+    invariant(present === '', 'A store must not change its cluster.', present)
+    const identity = { ...this.#identity, clusterId }
+    const put = identityPut(identity)
+    await this.#writer.put(put.key, put.value)
+    await this.#files.identity.write(identity)
+    this.#identity = identity
+  }
+
+  async recover(): Promise<readonly RecoveredGroup[]> {
+    invariant(!this.isRecovered, 'A store recovers once.')
+    const { journal } = this.#files
+    const recovered = await recoverStore(journal, this.index, {
+      unappliedBytesMax: this.#tuning.unappliedBytesMax,
+      setIndexAside: (reason) => this.guard.setAside(reason),
+    })
+    this.#lastGroupLsn = recovered.lastGroupLsn
+    this.#recoveredLsn = recovered.lastGroupLsn
+    this.#cleanLsn = await readClean(this.notes, this.#identity.storeId)
+    this.#assignedLsn = recovered.lastLsn
+    for (const { group: number, firstLsn } of this.index.groups.values()) {
+      this.#firstLsns.set(number, firstLsn)
+      this.incarnations.found(number)
+    }
+    for (const [number, { minConfiguration }] of recovered.deleted) {
+      this.incarnations.found(number)
+      this.incarnations.end(number, minConfiguration)
+    }
+    this.#flusher.start(this.#sweeperOf(recovered))
+    this.isRecovered = true
+    return recovered.groups.map((found) => ({ ...found, group: groupOf(found.group) }))
+  }
+
+  async begin(): Promise<void> {
+    this.#checkOpen()
+    // If writes were lost, keep the note that proves it.
+    if (!this.hasLostWrites) await this.notes.remove('clean')
+    await this.#writeRecord(encodeStart, (lsn) => this.index.recordStart(lsn))
+  }
+
+  async recoverRows(group: GroupId): Promise<readonly Row[]> {
+    return await readMachineRows(this.#files.index, this.incarnations.numberOf(group))
+  }
+
+  append(write: JournalWrite): void {
+    this.#checkOpen()
+    const parts = partsOf(write.writes, write.known)
+    invariant(
+      (parts.state?.minConfiguration ?? Infinity) >= this.incarnations.minConfigurationOf(write.group),
+      'A returning replica may vote only above the configuration that it retired with.',
+      write.group,
+    )
+    const group = this.incarnations.begin(write.group)
+    invariant(
+      this.#firstLsns.has(group) || parts.state !== undefined,
+      'A group begins with a state record.',
+      group,
+    )
+    if (this.#failure !== undefined) return
+    const lsn = ++this.#assignedLsn
+    const firstLsn = this.#firstLsns.get(group) ?? lsn
+    this.#firstLsns.set(group, firstLsn)
+    const key = recordKey(lsn)
+    const value = encodePersist(key, group, firstLsn, parts)
+    this.#writer.push({
+      operations: [{ type: 'put', key, value }],
+      bytes: value.length,
+      needsSync: true,
+      lsn,
+      record: () => {
+        this.#lastGroupLsn = lsn
+        this.index.recordPersist(group, firstLsn, indexedParts(lsn, group, parts))
+        this.#flusher.noticeChange()
+      },
+      onDurable: write.onDurable,
+      onFailed: ignore,
+    })
+  }
+
+  indexApplied(update: AppliedState): void {
+    this.#checkOpen()
+    const group = this.incarnations.numberOf(update.group)
+    this.#writer.afterPending(() => {
+      this.index.recordApplied({ ...update, group })
+      this.#flusher.noticeChange()
+    })
+  }
+
+  async indexRelieved(): Promise<void> {
+    await this.#flusher.relieved()
+  }
+
+  async deleteGroup(group: GroupId): Promise<void> {
+    this.#checkOpen()
+    if (this.incarnations.isDeleted(group)) return
+    if (this.incarnations.hasEnded(group)) this.incarnations.begin(group)
+    await this.#end(this.incarnations.numberOf(group), PERMANENT)
+  }
+
+  async retireGroup(group: GroupId, minConfiguration: number): Promise<void> {
+    this.#checkOpen()
+    invariant(minConfiguration >= 1, 'A replica retires with a configuration.')
+    if (!this.incarnations.hasEnded(group))
+      await this.#end(this.incarnations.numberOf(group), minConfiguration)
+  }
+
+  async #end(number: GroupId, minConfiguration: number): Promise<void> {
+    const firstLsn = this.#firstLsns.get(number) ?? 0
+    this.#firstLsns.delete(number)
+    this.incarnations.end(number, minConfiguration)
+    const encode = (key: Buffer): Buffer => encodeDeletion(key, number, firstLsn, minConfiguration)
+    await this.#writeRecord(encode, (lsn) => {
+      const deleted = { lsn, firstLsn, isFreed: false, minConfiguration }
+      this.#lastGroupLsn = lsn
+      this.index.recordDeletion(number, deleted)
+      this.#flusher.addDeleted(number, deleted)
+    })
+  }
+
+  async scrub(bytesPerSecondMax: number): Promise<ScrubResult> {
+    this.#checkOpen()
+    return await this.#scrub.run(bytesPerSecondMax)
+  }
+
+  usage(): StoreUsage {
+    const { journalBytes, syncCount, syncedWriteCount, oldestPendingMs, pendingBytes } = this.#writer
+    return { journalBytes, syncCount, syncedWriteCount, oldestPendingMs, pendingBytes }
+  }
+
+  async space(): Promise<DiskSpace> {
+    return (await this.#options.space?.()) ?? { freeBytes: Number.MAX_SAFE_INTEGER, full: false }
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    await this.#scrub.stop()
+    await this.#flusher.stop(() => this.#writer.drained())
+    await this.#files.journal.close()
+    await this.#files.index.close()
+    if (this.isRecovered && this.#failure === undefined && !this.hasLostWrites)
+      await this.#recordCleanShutdown()
+  }
+
+  /** If this note cannot be written, the next startup treats the shutdown as a crash. */
+  async #recordCleanShutdown(): Promise<void> {
+    try {
+      await this.notes.write('clean', { storeId: this.#identity.storeId, walSeq: this.durableLsn })
+    } catch (error) {
+      this.#options.onWarning?.(`The clean shutdown could not be recorded (${String(error)}).`)
+    }
+  }
+
+  #sweeperOf({ floor, deleted, lastLsn }: Recovered): Sweeper {
+    const collector = new Collector(this.#files.journal, this.index, floor, {
+      ...this.#options,
+      tuning: this.#tuning,
+      countGroups: () => ({ groupCount: this.#firstLsns.size, lastLsn: this.#assignedLsn }),
+      durableLsn: () => Math.max(lastLsn, this.#writer.durableLsn),
+      oldestPendingMs: () => this.#writer.oldestPendingMs,
+      writer: this.#writer,
+      onChange: () => this.#flusher.noticeChange(),
+      onStopped: (error) => {
+        if (indexDamageOf(error) === undefined) this.#fail(error)
+        else this.guard.notice(error)
+      },
+    })
+    const unfreed = new Map([...deleted].filter(([, row]) => !row.isFreed))
+    return new Sweeper(this.index, collector, { unfreed, stepCountMin: this.#tuning.sweepCountMax })
+  }
+
+  #writeRecord(encode: (key: Buffer) => Buffer, record: (lsn: number) => void): Promise<void> {
+    const lsn = ++this.#assignedLsn
+    const key = recordKey(lsn)
+    return this.#writer.put(key, encode(key), lsn, () => record(lsn))
+  }
+
+  #checkOpen(): void {
+    invariant(this.isRecovered, 'A store recovers before it is written to.')
+    invariant(!this.#isClosed, 'A closed store takes no more writes.')
+  }
+
+  #fail(reason: unknown): void {
+    if (this.#failure !== undefined) return
+    const error = reason instanceof Error ? reason : new Error(String(reason))
+    this.#failure = error
+    this.#writer.stop(error)
+    this.#flusher.abandon()
+    this.guard.notice(error)
+    this.#options.onFailure(error)
+  }
+}
+
+function ignore(): void {}

@@ -1,0 +1,170 @@
+import { randomBytes } from 'node:crypto'
+import { dirname, join } from 'node:path'
+import { storeId } from '../../../base/ids.ts'
+import { spaceOf } from '../disk-space.ts'
+import { exists, makeDatabasePrivate, makeFolder, readText, syncFolder, replaceFile } from '../folder.ts'
+import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
+import { JournaledStore } from '../journaled-store.ts'
+import type { StoreIdentity } from '../log-store.ts'
+import { NotesOnDisk } from '../notes.ts'
+import type { StoreFiles, StoreOptions } from '../options.ts'
+import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
+import { CrashLoopGuard } from './crash-loop-guard.ts'
+import { openLevelIndex } from './level-index.ts'
+import { LevelKeyValue, type LevelOptions } from './level-key-value.ts'
+import { preloadLogs } from './level-logs.ts'
+import { findTruncatedTables, tablesIn } from './level-tables.ts'
+
+const MEBIBYTE = 1024 * 1024
+const JOURNAL = {
+  /** Writes stall while a full buffer is flushed to a table, so a small buffer keeps stalls short. */
+  writeBufferBytes: 4 * MEBIBYTE,
+  cacheBytes: 8 * MEBIBYTE,
+  damaged: (reason: string) => new DamagedStoreError(`LevelDB cannot read the journal (${reason}).`),
+}
+type Supplied = 'randomStoreId' | 'nowMs' | 'schedule' | 'space'
+/** The clock, timers, randomness and disk space default to those of the system. */
+export type LevelStoreOptions = Omit<StoreOptions, Supplied> & Partial<Pick<StoreOptions, Supplied>>
+
+/** A store in a folder: `journal/` and `index/` are LevelDB databases, `store.json` says whose they are. */
+export type LevelLogStore = JournaledStore
+export const LevelLogStore = { open: openLevelStore } as const
+
+/**
+ * Opens the store in the folder, or formats a new one. Throws DataFolderError if the folder is in use, is inaccessible,
+ * or belongs to another broker. Throws DamagedStoreError if its contents are corrupt or inconsistent.
+ */
+export async function openLevelStore(folder: string, options: LevelStoreOptions): Promise<JournaledStore> {
+  const notes = new NotesOnDisk(folder)
+  const guard = new CrashLoopGuard(join(folder, 'journal'), notes)
+  const files = await openFiles(folder, options, notes, guard)
+  try {
+    return await JournaledStore.open(files, {
+      randomStoreId: () => storeId(randomBytes(16).toString('hex')),
+      nowMs: () => performance.now(),
+      schedule: (run, delayMs) => void setTimeout(run, delayMs).unref(),
+      space: spaceOf(folder),
+      ...options,
+      onFailure: (error) => void guard.failed(error).then(() => options.onFailure(failureOf(folder, error))),
+    })
+  } catch (error) {
+    await files.journal.close()
+    await files.index.close()
+    if (error instanceof DamagedStoreError)
+      throw new DamagedStoreError(`${folder}: ${error.message}`, { cause: error })
+    if (error instanceof DataFolderError)
+      throw new DataFolderError(`${folder}: ${error.message}`, { cause: error })
+    throw error
+  }
+}
+
+async function openFiles(
+  folder: string,
+  options: Pick<StoreOptions, 'onWarning'>,
+  notes: NotesOnDisk,
+  guard: CrashLoopGuard,
+): Promise<StoreFiles> {
+  const identity = new IdentityFileOnDisk(join(folder, 'store.json'))
+  const hasFile = (await readText(join(folder, 'store.json'))) !== undefined
+  const journalFolder = join(folder, 'journal')
+  const hasJournal = await exists(journalFolder)
+  if (hasFile && !hasJournal) {
+    throw new DamagedStoreError(`${folder}: the journal is missing, although store.json exists.`)
+  }
+  const indexFolder = join(folder, 'index')
+  // The index is created after the journal, so it too shows that LevelDB must not create a new one.
+  const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
+  // Read both before changing anything, because the index can prove that the journal lost its tail.
+  for (const database of [journalFolder, indexFolder]) await preloadLogs(database)
+  await makeFolder(folder)
+  const broken = isFormatted ? await guard.begin() : undefined
+  if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
+  // LevelDB deletes obsolete tables when it opens, so those that remain afterwards belong to the journal.
+  const tables = isFormatted ? await tablesIn(journalFolder) : []
+  const journal = await openDatabase(folder, journalFolder, {
+    ...JOURNAL,
+    mayCreate: !isFormatted,
+    onClosed: () => guard.end(),
+  })
+  guard.endLater()
+  try {
+    const [cut] = await findTruncatedTables(journalFolder, tables)
+    if (cut !== undefined)
+      throw new DamagedStoreError(`The journal in ${folder} is damaged: ${cut} is truncated.`)
+    const index = await openLevelIndex(indexFolder, {
+      mustExist: isFormatted,
+      warn: (sentence) => options.onWarning?.(sentence),
+    })
+    for (const database of [journalFolder, indexFolder]) await makeDatabasePrivate(database)
+    return { journal, index: index.database, identity, notes, setIndexAside: () => index.setAside() }
+  } catch (error) {
+    await journal.close()
+    if (error instanceof DamagedStoreError) throw error
+    throw new DataFolderError(`The data folder ${folder} cannot be read (${String(error)}).`, {
+      cause: error,
+    })
+  }
+}
+
+/** LevelDB's errors only name a file. This adds what they mean for the broker. */
+function failureOf(folder: string, error: Error): Error {
+  if (indexDamageOf(error) !== undefined) {
+    return new DataFolderError(
+      `The index in ${folder} is damaged, and is rebuilt at the next start (${error.message}).`,
+      { cause: error },
+    )
+  }
+  const isFromLevel = 'code' in error && String(error.code).startsWith('LEVEL_')
+  if (!isFromLevel) return error
+  return new DataFolderError(`The data folder ${folder} cannot be written (${error.message}).`, {
+    cause: error,
+  })
+}
+
+/** Errors on opening that indicate corrupt files. I/O and permission errors may be transient. */
+const CORRUPTION = /Corruption|No such file|does not exist/
+
+/** Never repairs: LevelDB's repair brings deleted keys back and drops others. */
+async function openDatabase(folder: string, path: string, settings: LevelOptions): Promise<LevelKeyValue> {
+  try {
+    return await LevelKeyValue.open(path, settings)
+  } catch (error) {
+    if (isLocked(error)) {
+      throw new DataFolderError(`The data folder ${folder} is in use by another broker.`, { cause: error })
+    }
+    const reason =
+      error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
+    const sentence = `The journal in ${folder} cannot be opened (${reason}).`
+    // A retry would fail too, so the promises in this journal are lost (docs/protocol.md#lost-writes).
+    if (CORRUPTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
+    throw new DataFolderError(sentence, { cause: error })
+  }
+}
+
+function isLocked(error: unknown): boolean {
+  const cause: unknown = error instanceof Error ? error.cause : undefined
+  return cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED'
+}
+
+/** The file store.json. */
+class IdentityFileOnDisk implements IdentityFile {
+  readonly #path: string
+
+  constructor(path: string) {
+    this.#path = path
+  }
+
+  async read(): Promise<StoreIdentity | undefined> {
+    const text = await readText(this.#path)
+    if (text === undefined) return undefined
+    const identity = parseIdentity(text)
+    if (identity === undefined)
+      throw new DamagedStoreError(`${this.#path} cannot be read as a store's identity.`)
+    return identity
+  }
+
+  async write(identity: StoreIdentity): Promise<void> {
+    await replaceFile(this.#path, `${formatIdentity(identity)}\n`)
+    await syncFolder(dirname(dirname(this.#path)))
+  }
+}

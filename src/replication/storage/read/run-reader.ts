@@ -1,0 +1,152 @@
+import { emptyThrough, firstSlotOf, type GroupLog } from '../index/group-log.ts'
+import { groupNumberOf, runKey } from '../keys.ts'
+import type { LogIndex } from '../index/log-index.ts'
+import { runAtOrBelow } from '../index/index-resolve.ts'
+import { readRun, runEntry, type Run } from '../index/rows.ts'
+import type { Slot } from '../../../base/ids.ts'
+import { DamagedEntryError } from '../storage-errors.ts'
+
+const PAGE = 64
+
+/** Slots `first` to `last` of a run, all live when it was looked up. */
+export interface RunSlice {
+  readonly run: Run
+  readonly first: number
+  readonly last: number
+}
+
+export interface SlotRange {
+  readonly from: number
+  readonly to: number
+  readonly bytesMax: number
+}
+
+/**
+ * Locates live entries in slot order, up to `bytesMax` but at least one.
+ * Where runs overlap, the newest wins. After a truncation at slot c, newer runs hold all live slots from c on, and all
+ * dead rows of older layers are at c or above. A lookup therefore never reaches a dead row, even if it is still in the
+ * database.
+ */
+export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): Promise<readonly RunSlice[]> {
+  const from = Math.max(range.from, firstSlotOf(log))
+  const to = Math.min(range.to, log.lastSlot)
+  if (from > to) return []
+  const inMemory = memoryRuns(index, log)
+  const memoryFrom = inMemory[0]?.first ?? Infinity
+  const found: Found = { slices: [], slot: from, to, bytesLeft: range.bytesMax, isFull: false }
+  let run = from < memoryFrom ? await runAtOrBelow(index.base, log.group, from) : undefined
+  let rest: Run[] = []
+  while (!found.isFull && found.slot <= to && found.slot < memoryFrom) {
+    if (rest.length === 0)
+      rest = await nextRuns(index, log, (run?.first ?? 0) + 1, Math.min(memoryFrom, to + 1))
+    const next: Run | undefined = rest.shift()
+    takeSlice(log, found, run, Math.min(memoryFrom, next?.first ?? Infinity) - 1)
+    run = next
+  }
+  inMemory.forEach((candidate, at) => {
+    const end = (inMemory[at + 1]?.first ?? Infinity) - 1
+    if (!found.isFull && found.slot <= Math.min(to, end)) takeSlice(log, found, candidate, end)
+  })
+  return withRepairs(log, found.slices)
+}
+
+/** The first slot that does not lie within the first `bytes` of the log's bodies. It reads only the index. */
+export async function slotAfter(index: LogIndex, log: GroupLog, bytes: number): Promise<number> {
+  let next = firstSlotOf(log)
+  for (let left = bytes; ;) {
+    const slices = await locate(index, log, { from: next, to: next + PAGE * PAGE, bytesMax: Infinity })
+    if (slices.length === 0) return next
+    for (const { run, first, last } of slices) {
+      for (next = first; next <= last; next++) {
+        left -= runEntry(run, next).bodyLength
+        if (left < 0) return next
+      }
+    }
+  }
+}
+
+/** Redirects repaired slots to their repair records. */
+function withRepairs({ repaired }: GroupLog, slices: readonly RunSlice[]): readonly RunSlice[] {
+  if (repaired === undefined || repaired.size === 0) return slices
+  return slices.flatMap(({ run, first, last }) => {
+    const parts: RunSlice[] = []
+    let next = first
+    for (let slot = first; slot <= last; slot++) {
+      const repair = repaired.get(slot)
+      if (repair === undefined) continue
+      if (slot > next) parts.push({ run, first: next, last: slot - 1 })
+      parts.push({ run: repair, first: slot, last: slot })
+      next = slot + 1
+    }
+    if (next <= last) parts.push({ run, first: next, last })
+    return parts
+  })
+}
+
+/** The chain value at a slot that the log holds, or just before its first one. */
+export async function chainAt(index: LogIndex, log: GroupLog, slot: number): Promise<number> {
+  const { state } = log
+  if (state !== undefined && slot === emptyThrough(state)) return state.logStart.chain
+  const [slice] = await locate(index, log, { from: slot, to: slot, bytesMax: 1 })
+  if (slice === undefined) throw new DamagedEntryError(log.group, slot as Slot, 'it is outside the log', true)
+  return runEntry(slice.run, slot).chain
+}
+
+interface Found {
+  readonly slices: RunSlice[]
+  /** The next slot to find. */
+  slot: number
+  readonly to: number
+  bytesLeft: number
+  isFull: boolean
+}
+
+/** Adds the run's slots up to `end`, after which a newer run begins. */
+function takeSlice(log: GroupLog, found: Found, run: Run | undefined, end: number): void {
+  const first = found.slot
+  if (run === undefined || run.first > first || run.last < first) {
+    throw new DamagedEntryError(log.group, first as Slot, 'it is missing from the index', true)
+  }
+  const limit = Math.min(run.last, end, found.to)
+  while (found.slot <= limit) {
+    const { bodyLength } = runEntry(run, found.slot)
+    const isFirst = found.slices.length === 0 && found.slot === first
+    if (bodyLength > found.bytesLeft && !isFirst) {
+      found.isFull = true
+      break
+    }
+    found.bytesLeft -= bodyLength
+    found.slot++
+  }
+  if (found.slot > first) found.slices.push({ run, first, last: found.slot - 1 })
+}
+
+/** The runs of the in-memory layers, ascending, without those that the newer layer truncated. */
+function memoryRuns(index: LogIndex, log: GroupLog): readonly Run[] {
+  const older = index.flushing?.groups.get(log.group)
+  const newer = index.pending.groups.get(log.group)
+  if (older === undefined) return newer === undefined ? [] : [...newer.runs]
+  if (newer === undefined) return older.runs
+  return [...older.runs.filter((run) => run.first < newer.cutFrom), ...newer.runs]
+}
+
+async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: number): Promise<Run[]> {
+  if (from >= below) return []
+  const top = Math.min(below, log.lastSlot + 1)
+  const pairs = await index.base.scan({
+    from: runKey(log.group, from),
+    below: runKey(log.group, top),
+    countMax: PAGE,
+  })
+  return pairs.map(({ key, value }) => {
+    const run = readRun(key, groupNumberOf(key), value)
+    if (run === undefined)
+      throw new DamagedEntryError(
+        log.group,
+        groupNumberOf(key) as Slot,
+        'its index row fails its checksum',
+        true,
+      )
+    return run
+  })
+}

@@ -1,0 +1,174 @@
+import type { Entry } from '../../../consensus/paxos/state.ts'
+import type { GroupId, Slot } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { GroupIncarnations } from '../gc/group-incarnations.ts'
+import { firstSlotOf, type GroupLog } from '../index/group-log.ts'
+import type { IndexGuard } from '../index/index-guard.ts'
+import type { LogIndex } from '../index/log-index.ts'
+import { decodeRecord } from '../journal/journal-record.ts'
+import type { KeyValue } from '../key-value.ts'
+import { recordKey } from '../keys.ts'
+import type { DamageReport, OffsetMark } from '../log-store.ts'
+import type { StoreOptions } from '../options.ts'
+import { DamagedEntryError, groupGone, TrimmedSlotError } from '../storage-errors.ts'
+import { isDamaged, readSlots, readValue, type ReadSlot } from './entry-reader.ts'
+import { findTime, readMarks } from './mark-reader.ts'
+import { readPart, type PartId } from './part-reader.ts'
+import { slotAfter, type SlotRange } from './run-reader.ts'
+
+/** The read half of `JournaledStore`. It reports damaged data and never returns it. */
+export abstract class StoreReader {
+  protected readonly index: LogIndex
+  protected readonly incarnations = new GroupIncarnations()
+  protected abstract readonly guard: IndexGuard
+  protected isRecovered = false
+  readonly #journal: KeyValue
+  readonly #onDamaged: StoreOptions['onDamaged']
+
+  constructor(journal: KeyValue, index: LogIndex, onDamaged: StoreOptions['onDamaged']) {
+    this.#journal = journal
+    this.index = index
+    this.#onDamaged = onDamaged
+  }
+
+  wasDeleted(group: GroupId): boolean {
+    return this.incarnations.isDeleted(group)
+  }
+
+  retiredAt(group: GroupId): number {
+    return this.incarnations.minConfigurationOf(group)
+  }
+
+  groupBytes(group: GroupId): number {
+    return this.index.groups.get(this.incarnations.numberOf(group))?.bytes ?? 0
+  }
+
+  /** Rows that disappear because of a concurrent deletion, trim or truncation do not count as damage. */
+  async #read<T>(group: GroupId, whenUnknown: T, read: (log: GroupLog) => Promise<T>): Promise<T> {
+    const { index, guard, incarnations } = this
+    invariant(this.isRecovered, 'A store recovers before it is read.')
+    if (incarnations.hasEnded(group)) throw groupGone(group)
+    const number = incarnations.numberOf(group)
+    const log = index.groups.get(number)
+    if (log === undefined) return whenUnknown
+    const firstSlot = firstSlotOf(log)
+    for (;;) {
+      const { cutLsn } = log
+      try {
+        return await read(log)
+      } catch (error) {
+        if (incarnations.hasEnded(group) || incarnations.numberOf(group) !== number)
+          throw groupGone(group, error)
+        if (firstSlotOf(log) !== firstSlot)
+          throw new TrimmedSlotError(group, firstSlotOf(log), { cause: error })
+        // Unchosen entries may be replaced during the read. Retry to get the new ones.
+        if (log.cutLsn !== cutLsn && error instanceof DamagedEntryError) continue
+        guard.notice(error)
+        throw error
+      }
+    }
+  }
+
+  async readEntries(group: GroupId, from: Slot, to: Slot, bytesMax: number): Promise<readonly Entry[]> {
+    const entries: Entry[] = []
+    for (const slot of await this.readSlots(group, { from, to, bytesMax })) {
+      if (!isDamaged(slot)) {
+        entries.push(slot)
+        continue
+      }
+      if (entries.length === 0) throw new DamagedEntryError(group, slot.slot, 'it fails its checksum')
+      break
+    }
+    return entries
+  }
+
+  /** Returns all slots in the range, including damaged ones, which it also reports. */
+  async readSlots(group: GroupId, range: SlotRange): Promise<readonly ReadSlot[]> {
+    return await this.#read(group, [], async (log) => {
+      const firstSlot = firstSlotOf(log)
+      if (range.from < firstSlot) throw new TrimmedSlotError(group, firstSlot)
+      const { cutLsn } = log
+      const slots = await readSlots({ journal: this.#journal, index: this.index, log }, range)
+      const damaged = slots.filter(isDamaged)
+      const [first] = damaged
+      if (first === undefined) return slots
+      if (log.cutLsn !== cutLsn) throw new DamagedEntryError(group, first.slot, 'it was replaced meanwhile')
+      if (firstSlotOf(log) !== firstSlot) throw new TrimmedSlotError(group, firstSlotOf(log))
+      this.#report({ group, entries: damaged, isStateLost: false })
+      return slots
+    })
+  }
+
+  async readPart(group: GroupId, slot: Slot, part: number): Promise<Uint8Array | undefined> {
+    return await this.#read(group, undefined, (log) =>
+      readPart(this.#journal, this.index, log, { slot, part }),
+    )
+  }
+
+  /** Counts the unreadable parts of the checkpoints in the state record. */
+  async countDamagedParts(group: GroupId): Promise<number> {
+    return await this.#read(group, 0, async (log) => {
+      let count = 0
+      const named = log.state === undefined ? [] : [log.state.logStart, ...log.state.checkpoints]
+      for (const { slot, partCount } of named) {
+        for (let part = 0; part < partCount; part++)
+          if (!(await this.#isPartIntact(log, { slot, part }))) count++
+      }
+      return count
+    })
+  }
+
+  /** A part may be missing if its checkpoint was dropped during the read. */
+  async #isPartIntact(log: GroupLog, id: PartId): Promise<boolean> {
+    try {
+      if ((await readPart(this.#journal, this.index, log, id)) !== undefined) return true
+    } catch (error) {
+      if (!(error instanceof DamagedEntryError)) throw error
+      this.guard.notice(error)
+    }
+    const { state } = log
+    return state === undefined || ![state.logStart, ...state.checkpoints].some(({ slot }) => slot === id.slot)
+  }
+
+  async findOffset(group: GroupId, offset: number): Promise<OffsetMark | undefined> {
+    return (await this.readMarks(group, offset, 1))[0]
+  }
+
+  async findTime(
+    group: GroupId,
+    timeMs: number,
+    timeOf?: (mark: OffsetMark) => number,
+  ): Promise<OffsetMark | undefined> {
+    return await this.#read(group, undefined, (log) => findTime(this.index, log, timeMs, timeOf))
+  }
+
+  async findBytes(group: GroupId, bytes: number): Promise<OffsetMark | undefined> {
+    return await this.#read(group, undefined, async (log) => {
+      // Slots rise with offsets, as times do, so the same search finds them.
+      return findTime(this.index, log, await slotAfter(this.index, log, bytes), (mark) => mark.slot)
+    })
+  }
+
+  async readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+    return await this.#read(group, [], (log) => readMarks(this.index, log, offset, countMax))
+  }
+
+  /** Whether the journal still holds the newest state record, as the index says it does. */
+  async checkState(group: GroupId): Promise<boolean> {
+    return await this.#read(group, true, async (log) => {
+      const { stateLsn } = log
+      const key = recordKey(stateLsn)
+      const value = await readValue(this.#journal, key)
+      const record = value === undefined ? undefined : decodeRecord(key, value)
+      const isHeld = record?.kind === 'persist' && record.group === log.group && record.state !== undefined
+      // If a newer state record was written meanwhile, the older one may have been collected.
+      if (isHeld || log.stateLsn !== stateLsn) return true
+      this.#report({ group, entries: [], isStateLost: true })
+      return false
+    })
+  }
+
+  #report(report: DamageReport): void {
+    if (!this.incarnations.hasEnded(report.group)) this.#onDamaged?.(report)
+  }
+}

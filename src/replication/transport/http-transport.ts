@@ -1,0 +1,238 @@
+import type { Pool } from '../../base/pools/pool.ts'
+import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
+import type { ListenerTls } from '../../base/listener/tls-front.ts'
+import type { Message } from '../../consensus/paxos/messages.ts'
+import { PauseDetector } from '../../base/time/pause-detector.ts'
+import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
+import type { Digest } from '../digest.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
+import { FrameTooLargeError } from './codec/frames.ts'
+import { newCounters, type TransportCounters } from './counters.ts'
+import type { DialTls } from './dial.ts'
+import { InternalListener } from './internal-listener.ts'
+import { KeyRing } from './key-ring.ts'
+import { IncomingLanes } from './lanes/incoming-lanes.ts'
+import type { LaneContext } from './lanes/outgoing-lane.ts'
+import { CONNECTIONS_MAX, SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
+import { PeerLink } from './peer-link.ts'
+import { QuietLog, type TransportLog } from './quiet-log.ts'
+import {
+  PeerUnreachable,
+  type PeerAddress,
+  type PeerPlace,
+  type PeerRequest,
+  type Transport,
+  type TransportHandlers,
+} from './transport.ts'
+
+export interface HttpTransportOptions {
+  readonly self: BrokerId
+  /** A random id of this process, in visible ASCII. */
+  readonly bootId: string
+  /** Empty before bootstrap. Lanes reconnect when the id changes. */
+  readonly clusterId: () => string
+  /** Each has at least 32 random bytes. Empty only when bound to loopback. */
+  readonly secrets: ClusterSecrets
+  /** For incoming connections. */
+  readonly listenTls?: ListenerTls | undefined
+  /** For outgoing connections. */
+  readonly dialTls?: DialTls | undefined
+  /** Port 0 selects a free port. */
+  readonly bind: { readonly host: string; readonly port: number }
+  /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
+  readonly ownAddress?: (port: number) => PeerAddress
+  /** Lowers the limit on incoming connections, for a process with few file descriptors. */
+  readonly connectionsMax?: number
+  readonly log: TransportLog
+  /** Permits a non-loopback address without a secret. */
+  readonly isInsecureAllowed?: boolean
+}
+
+/** The `Transport` between processes: lanes over HTTP/1.1, and the internal listener with all its endpoints. */
+export class HttpTransport implements Transport {
+  readonly #options: HttpTransportOptions
+  readonly #log: QuietLog
+  readonly #counters = newCounters()
+  readonly #context: LaneContext
+  readonly #links = new Map<BrokerId, PeerLink>()
+  readonly #closing = new Set<Promise<void>>()
+  #peers: ReadonlyMap<BrokerId, PeerPlace> = new Map()
+  #listener: InternalListener | undefined
+  #handlers: TransportHandlers | undefined
+  #incoming: IncomingLanes | undefined
+  #silenceTimer: NodeJS.Timeout | undefined
+  #isStarted = false
+  #isStopped = false
+
+  /** Throws if the secret is too short, or is missing for a non-loopback address. */
+  constructor(options: HttpTransportOptions) {
+    const { secrets, bind, self, bootId } = options
+    const [secret] = secrets.all()
+    if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
+      throw new Error(
+        `The cluster secret has ${secret.length} bytes; it needs at least ${SECRET_BYTES_MIN} random bytes.`,
+      )
+    }
+    if (secret === undefined && !isLoopback(bind.host) && options.isInsecureAllowed !== true) {
+      throw new Error(
+        `The internal listener on ${bind.host} is reachable from other machines: it needs a cluster secret, or an address like 127.0.0.1.`,
+      )
+    }
+    this.#options = options
+    this.#log = new QuietLog(options.log)
+    this.#context = {
+      self,
+      bootId,
+      keys: new KeyRing(secrets),
+      tls: options.dialTls,
+      counters: this.#counters,
+      clusterId: options.clusterId,
+      ownAddress: () => options.ownAddress?.(this.port),
+    }
+  }
+
+  get port(): number {
+    invariant(this.#listener !== undefined, 'The transport must be started before its port is read.')
+    return this.#listener.port
+  }
+
+  /** Empty until the transport has started. */
+  get pools(): Pool[] {
+    return this.#listener === undefined ? [] : [this.#listener.connections]
+  }
+
+  /** Returns a snapshot. */
+  counters(): TransportCounters {
+    return structuredClone(this.#counters)
+  }
+
+  /** Resolves when the listener accepts connections. Rejects if the address cannot be bound. */
+  async start(handlers: TransportHandlers): Promise<void> {
+    invariant(this.#listener === undefined && !this.#isStopped, 'A transport is started once.')
+    const { secrets, bind, connectionsMax = CONNECTIONS_MAX } = this.#options
+    this.#handlers = handlers
+    this.#incoming = new IncomingLanes({
+      context: this.#context,
+      handlers,
+      log: this.#log,
+      onHeard: (peer) => this.#onHeard(peer),
+      onArrived: (peer) => this.#links.get(peer)?.open(),
+    })
+    this.#listener = new InternalListener({
+      secrets,
+      tls: this.#options.listenTls,
+      connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
+      handlers,
+      incoming: this.#incoming,
+      bootstrap: new BootstrapEndpoints(this.#context.keys, handlers),
+      counters: this.#counters,
+      log: this.#log,
+    })
+    await this.#listener.listen(bind)
+    this.#isStarted = true
+    this.#watchSilence()
+    this.#connect()
+  }
+
+  setPeers(peers: ReadonlyMap<BrokerId, PeerPlace>): void {
+    this.#peers = new Map([...peers].filter(([broker]) => broker !== this.#options.self))
+    if (this.#isStarted && !this.#isStopped) this.#connect()
+  }
+
+  /** Drops messages to brokers that are not peers. */
+  sendMessage(to: BrokerId, group: GroupId, message: Message): void {
+    try {
+      this.#linkTo(to)?.sendMessage(group, message)
+    } catch (error) {
+      if (!(error instanceof FrameTooLargeError)) throw error
+      this.#counters.oversizedFrames++
+      const facts = { to, group, kind: message.kind, reason: error.message }
+      this.#log.warnOnce(`oversized ${group}`, 'A message is too large to be sent.', facts)
+    }
+  }
+
+  sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
+    this.#linkTo(to)?.sendHeartbeat(heartbeat)
+  }
+
+  sendDigest(to: BrokerId, digest: Digest): void {
+    this.#linkTo(to)?.sendDigest(digest)
+  }
+
+  /** Also rejects with SynodError 'overloaded' if too many requests to this peer are in flight. */
+  request(
+    to: BrokerId,
+    request: PeerRequest,
+    options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+  ): Promise<Uint8Array> {
+    const link = this.#linkTo(to)
+    if (link === undefined) return Promise.reject(new PeerUnreachable(`Broker ${to} is not a known peer.`))
+    return link.request(request, options)
+  }
+
+  /** Closes every lane and the listener. Resolves when all sockets are closed. */
+  async stop({ isGraceful = false } = {}): Promise<void> {
+    if (isGraceful) await this.#incoming?.sayGoodbye()
+    this.#isStopped = true
+    clearInterval(this.#silenceTimer)
+    for (const [broker, link] of this.#links) this.#disconnect(broker, link)
+    this.#incoming?.close()
+    await this.#listener?.close()
+    await Promise.all(this.#closing)
+  }
+
+  #linkTo(peer: BrokerId): PeerLink | undefined {
+    invariant(peer !== this.#options.self, 'A broker must not send to itself.')
+    return this.#links.get(peer)
+  }
+
+  #onHeard(peer: BrokerId): void {
+    const link = this.#links.get(peer)
+    if (link === undefined) this.#handlers?.onHeard(peer)
+    else link.heard()
+  }
+
+  /** Opens and closes links to match the current peers. */
+  #connect(): void {
+    for (const [broker, link] of this.#links) {
+      const place = this.#peers.get(broker)
+      if (place === undefined) this.#incoming?.remove(broker)
+      else if (link.follow(place)) continue
+      this.#disconnect(broker, link)
+    }
+    for (const [broker, place] of this.#peers) {
+      this.#incoming?.admit(broker)
+      if (this.#links.has(broker)) continue
+      const link = new PeerLink({
+        peer: broker,
+        place,
+        context: this.#context,
+        log: this.#log,
+        onHeard: () => this.#handlers?.onHeard(broker),
+        onRefused: () => this.#handlers?.onRefused(broker),
+        onBlocked: (isBlocked) => this.#handlers?.onBlocked?.(broker, isBlocked),
+        onDuplicateBrokerId: (detail) => this.#handlers?.onDuplicateBrokerId(detail),
+      })
+      this.#links.set(broker, link)
+      link.open()
+    }
+  }
+
+  #disconnect(broker: BrokerId, link: PeerLink): void {
+    this.#links.delete(broker)
+    const closed = link.close()
+    this.#closing.add(closed)
+    void closed.then(() => this.#closing.delete(closed))
+  }
+
+  #watchSilence(): void {
+    const pauses = new PauseDetector(KEEPALIVE_MS * 3, performance.now())
+    this.#silenceTimer = setInterval(() => {
+      if (pauses.check(performance.now()) > 0) return
+      for (const link of this.#links.values()) link.checkSilence()
+    }, KEEPALIVE_MS)
+  }
+}

@@ -1,0 +1,259 @@
+import { createCipheriv, timingSafeEqual } from 'node:crypto'
+import type { OutgoingMessage } from 'node:http'
+import { MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { LaneCounters } from '../counters.ts'
+import type { KeyRing } from '../key-ring.ts'
+import { FLUSH_BYTES, IN_FLIGHT_BYTES_MAX, STALL_MS_MAX } from '../limits.ts'
+import type { LaneQueue } from './lane-queue.ts'
+
+/** A flush failed authentication: it was forged, corrupted, replayed or reordered. */
+export class ForgedFlushError extends Error {
+  override readonly name = 'ForgedFlushError'
+}
+
+const LENGTH_BYTES = 4
+/** Size of the authentication tag at the end of a flush. */
+const TAG_BYTES = 16
+const NONCE_BYTES = 12
+
+/**
+ * A flush is `u32 length | frames | tag`. The tag is a GMAC (AES-256-GCM with the frames as associated data), which is
+ * five times faster than HMAC-SHA256 on large flushes. GMAC must never reuse a nonce with the same key, so each session
+ * and direction has its own key, and the nonce is the flush's sequence number. Both sides count it from 0 without
+ * sending it, so a missing, repeated or reordered flush fails verification.
+ */
+export function flushTag(key: Buffer, sequence: number, parts: readonly Buffer[]): Buffer {
+  const nonce = Buffer.alloc(NONCE_BYTES)
+  nonce.writeBigUInt64BE(BigInt(sequence), NONCE_BYTES - 8)
+  const gmac = createCipheriv('aes-256-gcm', key, nonce)
+  for (const part of parts) gmac.setAAD(part)
+  gmac.final()
+  return gmac.getAuthTag()
+}
+
+/** Reassembles flushes from socket chunks, and delivers each one only after verifying its tag. */
+export class FlushReader {
+  readonly #keys: KeyRing
+  readonly #onFlush: (flush: Buffer) => void
+  #bytesMax: number
+  #sequence = 0
+  #chunks: Buffer[] = []
+  /** Bytes already consumed from the first chunk. */
+  #used = 0
+  #available = 0
+  #isClosed = false
+
+  /** `bytesMax` is checked against the announced length before the flush is buffered. */
+  constructor(options: { keys: KeyRing; bytesMax: number; onFlush: (flush: Buffer) => void }) {
+    this.#keys = options.keys
+    this.#bytesMax = options.bytesMax
+    this.#onFlush = options.onFlush
+  }
+
+  set bytesMax(value: number) {
+    invariant(value > 0, 'The flush limit must be positive.')
+    this.#bytesMax = value
+  }
+
+  /** Throws `MalformedBytesError` or `ForgedFlushError`. The reader must not be used after an error. */
+  push(chunk: Buffer): void {
+    if (this.#isClosed) return
+    this.#chunks.push(chunk)
+    this.#available += chunk.length
+    while (!this.#isClosed && this.#available >= LENGTH_BYTES) {
+      const length = this.#peekLength()
+      if (length > this.#bytesMax) {
+        throw new MalformedBytesError(`A flush announces ${length} bytes, more than ${this.#bytesMax}.`)
+      }
+      if (this.#available < LENGTH_BYTES + length + TAG_BYTES) return
+      const whole = this.#take(LENGTH_BYTES + length + TAG_BYTES)
+      const frames = whole.subarray(LENGTH_BYTES, LENGTH_BYTES + length)
+      const tag = whole.subarray(LENGTH_BYTES + length)
+      const sequence = this.#sequence++
+      if (!this.#keys.accepted.some((key) => timingSafeEqual(tag, flushTag(key, sequence, [frames])))) {
+        throw new ForgedFlushError('A flush has an invalid authentication tag.')
+      }
+      this.#onFlush(frames)
+    }
+  }
+
+  /** Stops delivery, including flushes that are already buffered. */
+  close(): void {
+    this.#isClosed = true
+    this.#chunks = []
+    this.#available = 0
+    this.#used = 0
+  }
+
+  #peekLength(): number {
+    const first = this.#chunks[0]
+    invariant(first !== undefined, 'There are bytes to read.')
+    if (first.length - this.#used >= LENGTH_BYTES) return first.readUInt32BE(this.#used)
+    const header = this.#take(LENGTH_BYTES)
+    this.#chunks.unshift(header)
+    this.#available += LENGTH_BYTES
+    if (this.#used > 0) {
+      // Only the first chunk may be partly consumed, so trim the one that is now second.
+      const second = this.#chunks[1]
+      invariant(second !== undefined, 'The partly consumed chunk exists.')
+      this.#chunks[1] = second.subarray(this.#used)
+      this.#used = 0
+    }
+    return header.readUInt32BE(0)
+  }
+
+  /** Consumes bytes. Returns a view if they are in one chunk, and a copy otherwise. */
+  #take(length: number): Buffer {
+    invariant(length <= this.#available, 'Only buffered bytes can be consumed.')
+    this.#available -= length
+    const first = this.#chunks[0]
+    if (first !== undefined && first.length - this.#used >= length) {
+      const view = first.subarray(this.#used, this.#used + length)
+      this.#advance(length)
+      return view
+    }
+    const copy = Buffer.allocUnsafe(length)
+    let filled = 0
+    while (filled < length) {
+      const chunk = this.#chunks[0]
+      invariant(chunk !== undefined, 'The chunks hold what is available.')
+      const part = Math.min(length - filled, chunk.length - this.#used)
+      chunk.copy(copy, filled, this.#used, this.#used + part)
+      filled += part
+      this.#advance(part)
+    }
+    return copy
+  }
+
+  #advance(length: number): void {
+    this.#used += length
+    if (this.#used === this.#chunks[0]?.length) {
+      this.#chunks.shift()
+      this.#used = 0
+    }
+  }
+}
+
+/** Flushes up to this size are joined into one buffer: one write is cheaper than many small ones. */
+const JOIN_BYTES_MAX = 64 * 1024
+
+/**
+ * Drains a lane's queue into an HTTP body, with one flush per event loop iteration. Under socket backpressure it waits,
+ * and the queue fills up to its limit.
+ */
+export class FlushWriter {
+  readonly #sink: OutgoingMessage
+  readonly #keys: KeyRing
+  readonly #queue: LaneQueue
+  readonly #counters: LaneCounters
+  readonly #onStalled: () => void
+  #sequence = 0
+  #inFlightBytes = 0
+  #isScheduled = false
+  #isClosed = false
+  #stallTimer: NodeJS.Timeout | undefined
+
+  constructor(options: {
+    sink: OutgoingMessage
+    keys: KeyRing
+    queue: LaneQueue
+    counters: LaneCounters
+    /** The socket has accepted no data for too long. The callback must close the lane. */
+    onStalled: () => void
+  }) {
+    this.#sink = options.sink
+    this.#keys = options.keys
+    this.#queue = options.queue
+    this.#counters = options.counters
+    this.#onStalled = options.onStalled
+  }
+
+  /** Call it after queueing a frame. */
+  wake(): void {
+    if (this.#isScheduled || this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
+    this.#isScheduled = true
+    setImmediate(() => {
+      this.#isScheduled = false
+      if (this.#isClosed || this.#queue.isEmpty) return
+      this.#flush()
+      if (!this.#queue.isEmpty) this.wake()
+    })
+  }
+
+  /** Sends an empty flush, as proof of the key or as a keepalive. Skipped under backpressure. */
+  writeEmpty(): void {
+    if (this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
+    this.#write([], 0)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    clearTimeout(this.#stallTimer)
+  }
+
+  #flush(): void {
+    const chunks: Buffer[] = []
+    let byteLength = 0
+    while (byteLength < FLUSH_BYTES && !this.#queue.isEmpty) {
+      const frame = this.#queue.take()
+      invariant(frame !== undefined, 'A queue that is not empty has a next frame.')
+      for (const chunk of frame.chunks) chunks.push(chunk)
+      byteLength += frame.byteLength
+      this.#counters.framesOut++
+    }
+    this.#write(chunks, byteLength)
+  }
+
+  #write(chunks: readonly Buffer[], byteLength: number): void {
+    const header = Buffer.allocUnsafe(4)
+    header.writeUInt32BE(byteLength, 0)
+    const total = header.length + byteLength + TAG_BYTES
+    this.#inFlightBytes += total
+    this.#counters.bytesOut += total
+    this.#watchStall(total)
+    const onTaken = (): void => this.#taken(total)
+    if (total <= JOIN_BYTES_MAX) {
+      const frames = Buffer.concat(chunks, byteLength)
+      const tag = flushTag(this.#keys.signing, this.#sequence++, [frames])
+      this.#sink.write(Buffer.concat([header, frames, tag], total), onTaken)
+      return
+    }
+    const tag = flushTag(this.#keys.signing, this.#sequence++, chunks)
+    this.#sink.cork()
+    for (const part of joinSmall([header, ...chunks])) this.#sink.write(part)
+    this.#sink.write(tag, onTaken)
+    this.#sink.uncork()
+  }
+
+  #taken(byteLength: number): void {
+    this.#inFlightBytes -= byteLength
+    invariant(this.#inFlightBytes >= 0, 'Each write completes only once.')
+    clearTimeout(this.#stallTimer)
+    this.#stallTimer = undefined
+    if (this.#isClosed) return
+    if (this.#inFlightBytes > 0) this.#watchStall(this.#inFlightBytes)
+    if (!this.#queue.isEmpty) this.wake()
+  }
+
+  #watchStall(byteLength: number): void {
+    this.#stallTimer ??= setTimeout(this.#onStalled, STALL_MS_MAX + byteLength / 100)
+  }
+}
+
+/** Concatenates adjacent small buffers without copying large ones. */
+function joinSmall(chunks: readonly Buffer[]): Buffer[] {
+  const joined: Buffer[] = []
+  let run: Buffer[] = []
+  for (const chunk of chunks) {
+    if (chunk.length < 4_096) {
+      run.push(chunk)
+      continue
+    }
+    if (run.length > 0) joined.push(Buffer.concat(run))
+    run = []
+    joined.push(chunk)
+  }
+  if (run.length > 0) joined.push(Buffer.concat(run))
+  return joined
+}

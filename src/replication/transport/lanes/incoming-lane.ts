@@ -1,0 +1,209 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import { decodeDigest } from '../codec/digest-codec.ts'
+import { FRAME_TYPE, framesOf, type EncodedFrame, type ReceivedFrame } from '../codec/frames.ts'
+import { decodeHeartbeat } from '../codec/heartbeat-codec.ts'
+import { DamagedBodyError, decodeMessage, messageKindOf } from '../codec/message-codec.ts'
+import { IncomingRequests } from '../incoming-requests.ts'
+import {
+  FLUSH_BYTES_MAX,
+  PROOF_TIMEOUT_MS,
+  QUEUE_BYTES_MAX,
+  KEEPALIVE_MS,
+  SMALL_RESPONSES_RESERVED_BYTES,
+  type LaneName,
+} from '../limits.ts'
+import type { QuietLog } from '../quiet-log.ts'
+import type { TransportHandlers } from '../transport.ts'
+import { FlushReader, ForgedFlushError, FlushWriter } from './flush.ts'
+import type { SessionKeys, Opening } from './lane-handshake.ts'
+import { LaneQueue } from './lane-queue.ts'
+import type { LaneContext } from './outgoing-lane.ts'
+
+export interface IncomingLaneOptions {
+  readonly opening: Opening
+  readonly context: LaneContext
+  readonly keys: SessionKeys
+  readonly request: IncomingMessage
+  readonly response: ServerResponse
+  readonly handlers: TransportHandlers
+  readonly log: QuietLog
+  /** Called when the peer's first flush has proven that it holds the session key. */
+  onProven(lane: IncomingLane): void
+  /** Called for each verified flush. */
+  onHeard(): void
+  onEnd(lane: IncomingLane): void
+}
+
+/** One lane that a peer has opened to this broker: verifies each flush, and hands its frames to the handlers. */
+export class IncomingLane {
+  readonly lane: LaneName
+  readonly from: BrokerId
+  readonly bootId: string
+  heardAtMs = 0
+  readonly #options: IncomingLaneOptions
+  readonly #reader: FlushReader
+  readonly #queue: LaneQueue
+  readonly #writer: FlushWriter
+  readonly #requests: IncomingRequests | undefined
+  readonly #proofTimer: NodeJS.Timeout
+  #isProven = false
+  #hasEnded = false
+  #keepaliveAtMs = 0
+
+  constructor(options: IncomingLaneOptions) {
+    this.lane = options.opening.lane
+    this.from = options.opening.from
+    this.bootId = options.opening.bootId
+    this.#options = options
+    const { request, response } = options
+    const { lane } = options.opening
+    const { counters } = options.context
+    // Accept only an empty flush until the peer has proven the key.
+    this.#reader = new FlushReader({
+      keys: options.keys.forward,
+      bytesMax: 0,
+      onFlush: (flush) => this.#onFlush(flush),
+    })
+    this.#queue = new LaneQueue(QUEUE_BYTES_MAX[lane], () => counters.lanes[lane].dropped++)
+    this.#writer = new FlushWriter({
+      sink: response,
+      keys: options.keys.backward,
+      queue: this.#queue,
+      counters: counters.lanes[lane],
+      onStalled: () => this.close(),
+    })
+    this.#requests = lane === 'fwd' ? this.#requestsOf(options) : undefined
+    this.#proofTimer = setTimeout(() => this.close(), PROOF_TIMEOUT_MS)
+    request.on('data', (chunk: Buffer) => this.#onData(chunk))
+    request.on('error', () => this.close())
+    response.on('error', () => this.close())
+    response.on('close', () => this.close())
+    request.on('end', () => this.close())
+  }
+
+  /** Stops reading, and queues the last response. */
+  sayGoodbye(): void {
+    this.#reader.close()
+    if (this.#isProven) this.#requests?.sayGoodbye()
+  }
+
+  close(): void {
+    if (this.#hasEnded) return
+    this.#hasEnded = true
+    clearTimeout(this.#proofTimer)
+    this.#reader.close()
+    this.#writer.close()
+    this.#queue.clear()
+    this.#requests?.close()
+    this.#options.request.socket.destroy()
+    this.#options.onEnd(this)
+  }
+
+  #requestsOf(options: IncomingLaneOptions): IncomingRequests {
+    return new IncomingRequests({
+      from: options.opening.from,
+      onRequest: (from, request, more) => options.handlers.onRequest(from, request, more),
+      log: options.log,
+      hasRoomFor: (byteLength) => this.#queue.hasRoomFor(byteLength + SMALL_RESPONSES_RESERVED_BYTES),
+      reply: (frame) => this.#reply(frame),
+    })
+  }
+
+  #onData(chunk: Buffer): void {
+    this.#options.context.counters.lanes[this.lane].bytesIn += chunk.length
+    // Also respond to a partial flush, because a large one may take longer than the peer's keepalive timeout.
+    if (this.#isProven) this.#sendKeepalive()
+    try {
+      this.#reader.push(chunk)
+    } catch (error) {
+      this.#onBadBytes(error)
+    }
+  }
+
+  #onFlush(flush: Buffer): void {
+    if (this.#options.opening.clusterId !== this.#options.context.clusterId()) return this.close()
+    if (!this.#isProven) {
+      this.#isProven = true
+      clearTimeout(this.#proofTimer)
+      this.#reader.bytesMax = FLUSH_BYTES_MAX
+      this.#options.onProven(this)
+    }
+    this.heardAtMs = performance.now()
+    this.#options.onHeard()
+    for (const frame of framesOf(flush)) {
+      if (this.#hasEnded) return
+      this.#options.context.counters.lanes[this.lane].framesIn++
+      this.#onFrame(frame)
+    }
+  }
+
+  #onFrame(frame: ReceivedFrame): void {
+    if (this.#requests !== undefined) return this.#requests.receive(frame)
+    const { handlers, context } = this.#options
+    if (frame.type === FRAME_TYPE.HEARTBEAT) {
+      return handlers.onHeartbeat(this.from, decodeHeartbeat(new ByteReader(frame.payload)))
+    }
+    if (frame.type === FRAME_TYPE.DIGEST) {
+      return handlers.onDigest(this.from, decodeDigest(new ByteReader(frame.payload)))
+    }
+    const kind = messageKindOf(frame.type)
+    if (kind === undefined) throw new MalformedBytesError(`Unknown frame type ${frame.type}.`)
+    let message
+    try {
+      message = decodeMessage(kind, new ByteReader(frame.payload))
+    } catch (error) {
+      if (!(error instanceof DamagedBodyError)) throw error
+      context.counters.damagedFrames++
+      const facts = { from: this.from, group: frame.group, kind, reason: error.message }
+      return this.#options.log.warnOnce(
+        `damaged from ${this.from}`,
+        'Dropped a damaged entry from a peer.',
+        facts,
+      )
+    }
+    handlers.onMessage(this.from, frame.group, message)
+  }
+
+  /**
+   * Closes the lane if a response does not fit. A lost response must never check like a request that was not executed.
+   */
+  #reply(frame: EncodedFrame): void {
+    if (this.#hasEnded) return
+    if (!this.#queue.hasRoomFor(frame.byteLength)) return this.close()
+    this.#queue.offer({ ...frame, rank: 'ordinary' })
+    this.#writer.wake()
+  }
+
+  /** The keepalive is the peer's only evidence that its data still arrives on this lane. */
+  #sendKeepalive(): void {
+    const now = performance.now()
+    if (now - this.#keepaliveAtMs < KEEPALIVE_MS) return
+    this.#keepaliveAtMs = now
+    this.#writer.writeEmpty()
+  }
+
+  #onBadBytes(error: unknown): void {
+    const { context, log } = this.#options
+    const facts = { from: this.from, lane: this.lane, reason: (error as Error).message }
+    if (error instanceof ForgedFlushError) {
+      context.counters.authenticationFailures++
+      log.warnOnce(
+        `forged from ${this.from}`,
+        'Closing the connection: data from the peer failed authentication.',
+        facts,
+      )
+    } else if (error instanceof MalformedBytesError) {
+      context.counters.malformedFrames++
+      log.warnOnce(
+        `malformed from ${this.from}`,
+        'Closing the connection: malformed frame from the peer.',
+        facts,
+      )
+    } else {
+      throw error
+    }
+    this.close()
+  }
+}

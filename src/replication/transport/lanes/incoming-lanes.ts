@@ -1,0 +1,205 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import type { BrokerId } from '../../../base/ids.ts'
+import { RequestProblem, headerOf, brokerHeader } from '../http-messages.ts'
+import { LANES, type LaneName } from '../limits.ts'
+import type { QuietLog } from '../quiet-log.ts'
+import { brokerNames } from '../shared-lookup.ts'
+import type { TransportHandlers } from '../transport.ts'
+import { IncomingLane } from './incoming-lane.ts'
+import {
+  announcedAddress,
+  HEADER,
+  acceptanceProof,
+  freshNonce,
+  isNonce,
+  openingProof,
+  paddingOf,
+  isProven,
+  sessionKeys,
+  SAME_BROKER_ID,
+  notAuthenticated,
+  type Acceptance,
+  type Opening,
+} from './lane-handshake.ts'
+import type { LaneContext } from './outgoing-lane.ts'
+
+export interface IncomingLanesOptions {
+  readonly context: LaneContext
+  readonly handlers: TransportHandlers
+  readonly log: QuietLog
+  onHeard(peer: BrokerId): void
+  /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
+  onArrived(peer: BrokerId): void
+}
+
+const BOOT_ID_LENGTH_MAX = 128
+/**
+ * A process that was heard within this time counts as running, so another process with its broker id is a duplicate. A
+ * restart is not affected, because the old process's lanes close when it exits.
+ */
+const PRESENT_MS = 5_000
+
+/**
+ * The lanes that peers have opened to this broker, at most one of each kind per peer. A new lane replaces the old one,
+ * whose connection may have died silently. If two processes use the same broker id, the first one wins. Otherwise they
+ * would keep replacing each other's lanes and could get the first store fenced. Unknown brokers are accepted if they
+ * have the key.
+ */
+export class IncomingLanes {
+  readonly #options: IncomingLanesOptions
+  readonly #proven = new Map<string, IncomingLane>()
+  readonly #all = new Set<IncomingLane>()
+  /** Former peers. */
+  readonly #removed = new Set<BrokerId>()
+
+  constructor(options: IncomingLanesOptions) {
+    this.#options = options
+  }
+
+  /** Turns the HTTP exchange into a lane, or throws a RequestProblem. `onProven`: the dialer has the secret. */
+  accept(
+    request: IncomingMessage,
+    response: ServerResponse,
+    laneName: string | null,
+    onProven: (peer: BrokerId) => void,
+  ): void {
+    const { context, handlers, log } = this.#options
+    const opening = this.#openingOf(request, laneName)
+    const acceptance: Acceptance = { bootId: context.bootId, nonce: freshNonce() }
+    response.writeHead(200, {
+      'content-type': 'application/octet-stream',
+      [HEADER.BOOT]: acceptance.bootId,
+      [HEADER.NONCE]: acceptance.nonce,
+      [HEADER.PROOF]: acceptanceProof(context.keys.signing, opening, acceptance),
+      ...paddingOf(opening.lane),
+    })
+    response.flushHeaders()
+    const lane = new IncomingLane({
+      opening,
+      context,
+      keys: sessionKeys(context.keys, opening, acceptance),
+      request,
+      response,
+      handlers,
+      log,
+      onProven: (proven) => {
+        const address = announcedAddress(context.keys, opening, request.headers)
+        const { remoteAddress } = request.socket
+        if (address !== undefined && remoteAddress !== undefined)
+          brokerNames.heardFrom(address.host, remoteAddress)
+        if (address !== undefined) handlers.onAddress?.(opening.from, address)
+        this.#onProven(proven)
+        onProven(opening.from)
+      },
+      onHeard: () => this.#options.onHeard(opening.from),
+      onEnd: (ended) => this.#onEnd(ended),
+    })
+    this.#all.add(lane)
+  }
+
+  /** Closes the broker's lanes and rejects new ones until `admit` is called. */
+  remove(broker: BrokerId): void {
+    this.#removed.add(broker)
+    for (const lane of [...this.#all]) if (lane.from === broker) lane.close()
+  }
+
+  admit(broker: BrokerId): void {
+    this.#removed.delete(broker)
+  }
+
+  /** Stops reading, and resolves when the queued responses have been written. Call `close` next. */
+  async sayGoodbye(): Promise<void> {
+    for (const lane of this.#all) lane.sayGoodbye()
+    await nextIteration()
+  }
+
+  close(): void {
+    for (const lane of [...this.#all]) lane.close()
+  }
+
+  #onProven(lane: IncomingLane): void {
+    const key = `${lane.from} ${lane.lane}`
+    this.#proven.get(key)?.close()
+    this.#proven.set(key, lane)
+    this.#options.context.counters.lanesOpened++
+    if (lane.lane === 'ctl') this.#options.onArrived(lane.from)
+  }
+
+  #onEnd(lane: IncomingLane): void {
+    const key = `${lane.from} ${lane.lane}`
+    this.#all.delete(lane)
+    if (this.#proven.get(key) !== lane) return
+    this.#proven.delete(key)
+    this.#options.context.counters.lanesLost++
+  }
+
+  /** Verifies the proof first, so that an unauthenticated client learns nothing about the cluster. */
+  #openingOf(request: IncomingMessage, laneName: string | null): Opening {
+    const { context } = this.#options
+    const opening = claimedOpening(request, laneName)
+    if (!isProven(headerOf(request, HEADER.PROOF), context.keys, (key) => openingProof(key, opening))) {
+      throw notAuthenticated()
+    }
+    if (opening.to !== context.self) {
+      const detail = `This is broker ${context.self}, not ${opening.to}.`
+      throw new RequestProblem(421, 'Wrong broker', detail, 'Check the addresses of the seeds.')
+    }
+    if (opening.from === context.self) {
+      const detail = `This broker also has id ${opening.from}: two brokers must not have the same id.`
+      throw new RequestProblem(409, SAME_BROKER_ID, detail)
+    }
+    // This is normal during bootstrap: the first broker learns the cluster id just before the others.
+    if (context.clusterId() === '' && opening.clusterId !== '')
+      throw new RequestProblem(503, 'No cluster yet', 'This broker has not joined a cluster yet.')
+    if (opening.clusterId !== context.clusterId()) {
+      const detail = `This broker is in cluster '${context.clusterId()}', not in '${opening.clusterId}'.`
+      throw new RequestProblem(409, 'Another cluster', detail)
+    }
+    if (this.#removed.has(opening.from)) {
+      throw new RequestProblem(403, 'Removed broker', `Broker ${opening.from} was removed from the cluster.`)
+    }
+    const present = this.#proven.get(`${opening.from} ctl`)
+    const isOther = present !== undefined && present.bootId !== opening.bootId
+    if (isOther && performance.now() - present.heardAtMs < PRESENT_MS) {
+      const detail = `Another process runs as broker ${opening.from}: two brokers must not have the same id.`
+      throw new RequestProblem(409, SAME_BROKER_ID, detail)
+    }
+    return opening
+  }
+}
+
+function claimedOpening(request: IncomingMessage, laneName: string | null): Opening {
+  const lane = LANES.find((known): known is LaneName => known === laneName)
+  if (lane === undefined)
+    throw new RequestProblem(400, 'Unknown lane', `There is no lane '${laneName ?? ''}'.`)
+  const bootId = headerOf(request, HEADER.BOOT)
+  const nonce = headerOf(request, HEADER.NONCE)
+  if (bootId === undefined || bootId.length > BOOT_ID_LENGTH_MAX || !isNonce(nonce)) {
+    throw new RequestProblem(
+      400,
+      'Incomplete opening',
+      'Opening a lane requires a boot id and a nonce of 32 hex digits.',
+    )
+  }
+  return {
+    lane,
+    bootId,
+    nonce,
+    clusterId: clusterIdOf(request),
+    from: brokerHeader(request, HEADER.FROM),
+    to: brokerHeader(request, HEADER.TO),
+  }
+}
+
+function clusterIdOf(request: IncomingMessage): string {
+  try {
+    return decodeURIComponent(headerOf(request, HEADER.CLUSTER) ?? '')
+  } catch {
+    throw new RequestProblem(
+      400,
+      'Malformed cluster id',
+      `The header ${HEADER.CLUSTER} is not percent-encoded text.`,
+    )
+  }
+}

@@ -1,0 +1,160 @@
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import type { BrokerId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { RequestProblem, headerOf } from '../http-messages.ts'
+import type { KeyRing } from '../key-ring.ts'
+import type { LaneName } from '../limits.ts'
+import type { PeerAddress } from '../transport.ts'
+
+/** Increment it when frames, requests or proofs change incompatibly. Both brokers must use the same version. */
+export const PROTOCOL_VERSION = 4
+
+export const LANE_PATH = '/internal/v1/paxos/stream'
+
+/** The problem title that reports a duplicate broker id. */
+export const SAME_BROKER_ID = 'Same broker id'
+
+/** Headers of the handshake request and response. */
+export const HEADER = {
+  VERSION: 'synod-version',
+  FROM: 'synod-from',
+  TO: 'synod-to',
+  CLUSTER: 'synod-cluster',
+  BOOT: 'synod-boot',
+  ADDRESS: 'synod-address',
+  NONCE: 'synod-nonce',
+  CHALLENGE: 'synod-challenge',
+  PROOF: 'synod-proof',
+} as const
+
+/** Larger than a jumbo frame. */
+const PADDING = { 'synod-padding': '0'.repeat(9_000) }
+
+/**
+ * Headers for both halves of a handshake. With them, a lane for records opens only if large packets pass. Heartbeats
+ * alone would not reveal a wrong MTU.
+ */
+export function paddingOf(lane: LaneName): Record<string, string> {
+  return lane === 'ctl' ? {} : PADDING
+}
+
+/** The dialer's half of the handshake. */
+export interface Opening {
+  readonly lane: LaneName
+  readonly clusterId: string
+  readonly from: BrokerId
+  readonly to: BrokerId
+  readonly bootId: string
+  readonly nonce: string
+}
+
+/** The listener's half of the handshake. */
+export interface Acceptance {
+  readonly bootId: string
+  readonly nonce: string
+}
+
+export interface SessionKeys {
+  /** `forward` authenticates the dialer's flushes, and `backward` the listener's. */
+  readonly forward: KeyRing
+  readonly backward: KeyRing
+}
+
+/**
+ * Both sides prove the cluster key in their headers: the dialer over its own fields, the listener over those of both
+ * sides. The dialer's proof could be replayed, so the listener also requires an empty first flush. Its tag uses a
+ * session key that depends on the listener's nonce.
+ */
+export function openingProof(key: Buffer, opening: Opening): string {
+  return prove(key, 'open', [...openingFacts(opening)])
+}
+
+export function acceptanceProof(key: Buffer, opening: Opening, acceptance: Acceptance): string {
+  return prove(key, 'accept', [...openingFacts(opening), acceptance.bootId, acceptance.nonce])
+}
+
+export function sessionKeys(keys: KeyRing, opening: Opening, acceptance: Acceptance): SessionKeys {
+  const facts = [...openingFacts(opening), acceptance.bootId, acceptance.nonce]
+  return {
+    forward: keys.derive((key) => Buffer.from(prove(key, 'forward', facts), 'hex')),
+    backward: keys.derive((key) => Buffer.from(prove(key, 'backward', facts), 'hex')),
+  }
+}
+
+/** Call it before checking a proof. Proofs depend on the version, so a mismatch would check like a wrong secret. */
+export function requireVersion(request: IncomingMessage): void {
+  const version = headerOf(request, HEADER.VERSION)
+  if (version === String(PROTOCOL_VERSION)) return
+  throw new RequestProblem(400, 'Unsupported protocol version', versionMismatch(version))
+}
+
+/** Both brokers may log this message, so it avoids "this broker". Before version 4, only lanes sent a version. */
+export function versionMismatch(other = '3 or older'): string {
+  return `Broker protocol version ${PROTOCOL_VERSION} is incompatible with version ${other}: run the same Synod release on all brokers.`
+}
+
+export function notAuthenticated(): RequestProblem {
+  return new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret is invalid.')
+}
+
+/** HMAC-SHA256 in hex. The input is JSON, so that different lists never produce the same bytes. */
+export function prove(key: Buffer, purpose: string, facts: readonly (string | number)[]): string {
+  return createHmac('sha256', key)
+    .update(JSON.stringify([`synod/${PROTOCOL_VERSION}/${purpose}`, ...facts]))
+    .digest('hex')
+}
+
+/** Whether any accepted key produces the given proof. */
+export function isProven(
+  given: string | undefined,
+  keys: KeyRing,
+  proofOf: (key: Buffer) => string,
+): boolean {
+  return keys.accepted.some((key) => sameProof(given, proofOf(key)))
+}
+
+/** Compares in constant time. Returns false for a missing or malformed proof. */
+function sameProof(given: string | undefined, expected: string): boolean {
+  invariant(/^[0-9a-f]{64}$/.test(expected), 'A proof is 64 hex digits.')
+  if (given === undefined || !/^[0-9a-f]{64}$/.test(given)) return false
+  return timingSafeEqual(Buffer.from(given, 'hex'), Buffer.from(expected, 'hex'))
+}
+
+export function freshNonce(): string {
+  return randomBytes(16).toString('hex')
+}
+
+export function isNonce(value: string | undefined): value is string {
+  return value !== undefined && /^[0-9a-f]{32}$/.test(value)
+}
+
+function openingFacts(opening: Opening): (string | number)[] {
+  return [opening.lane, opening.clusterId, opening.from, opening.to, opening.bootId, opening.nonce]
+}
+
+/** The header in which the dialer announces its own host and port, with a proof that binds them to this handshake. */
+export function addressHeader(
+  key: Buffer,
+  opening: Opening,
+  address: PeerAddress | undefined,
+): Record<string, string> {
+  if (address === undefined) return {}
+  const parts = [encodeURIComponent(address.host), String(address.port)]
+  return { [HEADER.ADDRESS]: [...parts, addressProof(key, opening, parts)].join(' ') }
+}
+
+/** Undefined when the header is missing or its proof is wrong. */
+export function announcedAddress(
+  keys: KeyRing,
+  opening: Opening,
+  headers: IncomingHttpHeaders,
+): PeerAddress | undefined {
+  const [host = '', port = '', proof] = String(headers[HEADER.ADDRESS]).split(' ')
+  if (!isProven(proof, keys, (key) => addressProof(key, opening, [host, port]))) return undefined
+  return { host: decodeURIComponent(host), port: Number(port) }
+}
+
+function addressProof(key: Buffer, { from, nonce }: Opening, parts: readonly string[]): string {
+  return prove(key, 'address', [from, nonce, ...parts])
+}

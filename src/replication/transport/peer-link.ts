@@ -1,0 +1,275 @@
+import { ByteReader, MalformedBytesError } from '../../base/codec/bytes.ts'
+import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
+import type { Message } from '../../consensus/paxos/messages.ts'
+import type { Digest } from '../digest.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import {
+  FRAME_TYPE,
+  encodeDigestFrame,
+  encodeHeartbeatFrame,
+  encodeMessageFrame,
+  framesOf,
+  laneOf,
+  type EncodedFrame,
+} from './codec/frames.ts'
+import { decodeResponse, decodeError } from './codec/request-codec.ts'
+import type { SessionEnd } from './lanes/lane-session.ts'
+import { OutgoingLane, type LaneContext } from './lanes/outgoing-lane.ts'
+import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
+import { PendingRequests } from './pending-requests.ts'
+import type { QuietLog } from './quiet-log.ts'
+import { isSameAddress, type PeerAddress, type PeerPlace, type PeerRequest } from './transport.ts'
+
+export interface PeerLinkOptions {
+  readonly peer: BrokerId
+  readonly place: PeerPlace
+  readonly context: LaneContext
+  readonly log: QuietLog
+  onHeard(): void
+  onRefused(): void
+  onBlocked(isBlocked: boolean): void
+  onDuplicateBrokerId(detail: string): void
+}
+
+/** One attempt in this many uses the fallback address. That still allows two consecutive refusals at the main one. */
+const FALLBACK_PERIOD = 4
+/** A lane is blocked once it has ended this often without opening in between, while `ctl` was open. */
+const BLOCKED_AFTER_ENDS = 3
+const BLOCKED_WARNING =
+  'A broker gets heartbeats, but a connection for records cannot be opened, so the link counts as down. Check the MTU and the firewalls between the two.'
+
+/**
+ * The four lanes from this broker to one peer. `ctl` always reconnects. The others connect only while it is open, so an
+ * unreachable peer costs one attempt at a time.
+ */
+export class PeerLink {
+  readonly #options: PeerLinkOptions
+  readonly #lanes: Readonly<Record<LaneName, OutgoingLane>>
+  readonly #requests: PendingRequests
+  readonly #refusals = new RefusalWatch()
+  #place: PeerPlace
+  /** Failed attempts to open `ctl`. A lost session does not count, so the next attempt uses the same address. */
+  #failures = 0
+  #isReached = false
+  /** How often each of the other lanes has ended since it was last opened. */
+  readonly #ends = new Map<LaneName, number>()
+  #isBlocked = false
+  #controlHeardAtMs = 0
+  #controlSentAtMs = 0
+
+  constructor(options: PeerLinkOptions) {
+    this.#place = options.place
+    this.#options = options
+    this.#lanes = {
+      ctl: this.#lane('ctl'),
+      data: this.#lane('data'),
+      bulk: this.#lane('bulk'),
+      fwd: this.#lane('fwd'),
+    }
+    this.#requests = new PendingRequests(this.#lanes.fwd)
+  }
+
+  /** The address that is currently connected or being dialled. */
+  get address(): PeerAddress {
+    const isFallback = this.#failures % FALLBACK_PERIOD === FALLBACK_PERIOD - 1
+    return isFallback && this.#place.otherwise !== undefined ? this.#place.otherwise : this.#place
+  }
+
+  /** Updates the peer's addresses. Returns false if the current address changed, so the link must be replaced. */
+  follow(place: PeerPlace): boolean {
+    const before = this.address
+    this.#place = place
+    return isSameAddress(before, this.address)
+  }
+
+  /** Opens `ctl` now if it is down. */
+  open(): void {
+    this.#lanes.ctl.dial()
+  }
+
+  sendMessage(group: GroupId, message: Message): void {
+    const frame = encodeMessageFrame(group, message)
+    const lane = laneOf(message, frame.byteLength)
+    this.#offer(lane, frame, message.kind === 'accept' ? 'accept' : 'ordinary')
+  }
+
+  sendHeartbeat(heartbeat: Heartbeat): void {
+    this.#offer('ctl', encodeHeartbeatFrame(heartbeat), 'heartbeat')
+  }
+
+  sendDigest(digest: Digest): void {
+    this.#offer('ctl', encodeDigestFrame(digest), 'ordinary')
+  }
+
+  request(
+    request: PeerRequest,
+    options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
+  ): Promise<Uint8Array> {
+    return this.#requests.send(request, options)
+  }
+
+  /** Records that authenticated data arrived from the peer, on any incoming or outgoing lane. */
+  heard(): void {
+    this.#refusals.heard(performance.now())
+    this.#options.onHeard()
+  }
+
+  /**
+   * Call it periodically. If the peer stops responding on `ctl`, all lanes reconnect. Each lane is also checked
+   * separately, because a firewall may drop a single connection.
+   */
+  checkSilence(): void {
+    const isAwaitingKeepalive =
+      this.#lanes.ctl.state === 'open' && this.#controlSentAtMs > this.#controlHeardAtMs
+    if (isAwaitingKeepalive && performance.now() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
+      for (const lane of LANES) this.#lanes[lane].reset(`No data arrived for ${SILENCE_MS_MAX} ms.`)
+    }
+    for (const lane of LANES) this.#lanes[lane].checkSilence()
+  }
+
+  /** Closes the link permanently and rejects pending requests. Resolves when all sockets are closed. */
+  async close(): Promise<void> {
+    this.#ends.clear()
+    this.#checkBlocked()
+    await Promise.all(LANES.map((lane) => this.#lanes[lane].close()))
+  }
+
+  #lane(lane: LaneName): OutgoingLane {
+    const { peer, context } = this.#options
+    return new OutgoingLane({
+      lane,
+      peer,
+      context,
+      address: () => this.address,
+      mayDial: () => lane === 'ctl' || this.#lanes.ctl.state === 'open',
+      onOpen: () => this.#onOpen(lane),
+      onFlush: (flush) => this.#onFlush(lane, flush),
+      onEnd: (end) => this.#onEnd(lane, end),
+    })
+  }
+
+  #offer(lane: LaneName, frame: EncodedFrame, rank: 'accept' | 'ordinary' | 'heartbeat'): void {
+    if (lane === 'ctl') this.#controlSentAtMs = performance.now()
+    this.#lanes[lane].offer({ ...frame, rank })
+  }
+
+  #onOpen(lane: LaneName): void {
+    this.#ends.delete(lane)
+    this.#checkBlocked()
+    this.#refusals.interrupted()
+    this.#options.log.ended(this.#topic())
+    this.#options.log.ended(this.#topic('rejected'))
+    if (lane === 'ctl') {
+      this.#isReached = true
+      this.#controlHeardAtMs = performance.now()
+      for (const other of LANES) this.#lanes[other].dial()
+    }
+    this.heard()
+  }
+
+  #onFlush(lane: LaneName, flush: Buffer): void {
+    if (lane === 'ctl') this.#controlHeardAtMs = performance.now()
+    this.heard()
+    try {
+      for (const frame of framesOf(flush)) {
+        this.#options.context.counters.lanes[lane].framesIn++
+        if (lane !== 'fwd') throw new MalformedBytesError(`Unexpected response frame on lane ${lane}.`)
+        this.#onResponse(frame.type, new ByteReader(frame.payload))
+      }
+    } catch (error) {
+      if (!(error instanceof MalformedBytesError)) throw error
+      this.#lanes[lane].reset(error.message)
+      this.#options.context.counters.malformedFrames++
+    }
+  }
+
+  #onResponse(type: number, reader: ByteReader): void {
+    if (type === FRAME_TYPE.RESPONSE) {
+      const { id, body } = decodeResponse(reader)
+      this.#requests.succeeded(id, body)
+    } else if (type === FRAME_TYPE.ERROR) {
+      const { id, error } = decodeError(reader)
+      this.#requests.failed(id, error)
+    } else {
+      throw new MalformedBytesError(`A frame of type ${type} is not a response.`)
+    }
+  }
+
+  #onEnd(lane: LaneName, end: SessionEnd): void {
+    const { counters } = this.#options.context
+    if (end.kind === 'forged') counters.authenticationFailures++
+    if (end.kind === 'malformed') counters.malformedFrames++
+    this.#report(lane, end)
+    if (lane === 'fwd') this.#requests.laneLost(`The connection to the broker was lost: ${end.detail}`)
+    if (lane !== 'ctl') {
+      if (this.#lanes.ctl.state === 'open') this.#ends.set(lane, (this.#ends.get(lane) ?? 0) + 1)
+      return this.#checkBlocked()
+    }
+    if (!this.#isReached) this.#failures++
+    this.#isReached = false
+    for (const other of LANES) this.#lanes[other].dropQueued()
+    if (end.kind === 'duplicate') this.#options.onDuplicateBrokerId(end.detail)
+    if (end.kind !== 'refused') return this.#refusals.interrupted()
+    if (this.#refusals.refused(performance.now())) this.#options.onRefused()
+  }
+
+  #checkBlocked(): void {
+    const isBlocked = [...this.#ends.values()].some((count) => count >= BLOCKED_AFTER_ENDS)
+    if (isBlocked === this.#isBlocked) return
+    this.#isBlocked = isBlocked
+    const { peer, log, onBlocked } = this.#options
+    const topic = `peer ${peer} blocked`
+    if (isBlocked) log.warnOnce(topic, BLOCKED_WARNING, { peer })
+    else log.ended(topic)
+    onBlocked(isBlocked)
+  }
+
+  #report(lane: LaneName, end: SessionEnd): void {
+    if (end.kind === 'closed') return
+    const { peer, log } = this.#options
+    const { address } = this
+    const facts = { peer, lane, address: `${address.host}:${address.port}`, reason: end.detail }
+    const isOrdinary = end.kind === 'refused' || end.kind === 'unreachable' || end.kind === 'lost'
+    log.warnOnce(
+      this.#topic(end.kind === 'duplicate' ? 'rejected' : end.kind),
+      isOrdinary ? 'A broker cannot be reached.' : 'A peer rejected the connection or sent invalid data.',
+      facts,
+    )
+  }
+
+  #topic(kind?: SessionEnd['kind']): string {
+    const isOrdinary = kind === undefined || kind === 'refused' || kind === 'unreachable' || kind === 'lost'
+    return `peer ${this.#options.peer} ${isOrdinary ? 'away' : kind}`
+  }
+}
+
+/**
+ * Distinguishes a dead process from a silent one. The peer is dead after two consecutive refused connections with no
+ * data received since the first (docs/protocol.md#leader-election). The caller spaces the attempts 50 ms apart.
+ */
+export class RefusalWatch {
+  #firstAtMs: number | undefined
+  #heardAtMs = -Infinity
+  #hasReported = false
+
+  heard(nowMs: number): void {
+    this.#heardAtMs = nowMs
+  }
+
+  /** Records a refused connection. Returns true if the peer is dead, but only once per outage. */
+  refused(nowMs: number): boolean {
+    if (this.#firstAtMs === undefined || this.#heardAtMs >= this.#firstAtMs) {
+      this.#firstAtMs = nowMs
+      this.#hasReported = false
+      return false
+    }
+    if (this.#hasReported) return false
+    this.#hasReported = true
+    return true
+  }
+
+  /** Records any other outcome of an attempt, which ends the series of refusals. */
+  interrupted(): void {
+    this.#firstAtMs = undefined
+  }
+}

@@ -1,0 +1,71 @@
+import { createHash, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import type { MessageKind } from '../../consensus/paxos/messages.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { isLoopback } from '../../base/loopback.ts'
+import { messageFromJson, messageToJson, numberFromJson } from './codec/message-json.ts'
+import { isObject } from './codec/request-codec.ts'
+import { parseJson, readBody, RequestProblem } from './http-messages.ts'
+import type { TransportHandlers } from './transport.ts'
+
+/** The message kinds that each endpoint accepts. The first is the default. */
+const KINDS_OF_PATH: ReadonlyMap<string, readonly MessageKind[]> = new Map<string, readonly MessageKind[]>([
+  ['/internal/v1/paxos/prepare', ['prepare']],
+  ['/internal/v1/paxos/accept', ['accept', 'acceptSync']],
+  ['/internal/v1/paxos/learn', ['learn']],
+  ['/internal/v1/paxos/sync', ['syncRequest', 'syncChunk', 'syncReset', 'syncRequired']],
+])
+
+export function isTypedMessagePath(path: string): boolean {
+  return KINDS_OF_PATH.has(path)
+}
+
+/**
+ * Handles an operator's `{group, from, message}` and returns the core's replies. The request must come from loopback,
+ * with the secret in hex as its bearer token. Throws RequestProblem 400, 401 or 403.
+ */
+export async function handleTypedMessage(
+  request: IncomingMessage,
+  path: string,
+  secrets: readonly Buffer[],
+  handlers: TransportHandlers,
+): Promise<{ readonly messages: readonly unknown[] }> {
+  authorize(request, secrets)
+  const kinds = KINDS_OF_PATH.get(path) ?? []
+  const json = parseJson(await readBody(request))
+  if (!isObject(json) || !isObject(json['message'])) {
+    const hint = 'For example {"group": 1, "from": 2, "message": {…}}.'
+    throw new RequestProblem(
+      400,
+      'Malformed message',
+      "The body must be an object with 'group', 'from' and 'message'.",
+      hint,
+    )
+  }
+  const group = numberFromJson('group', json['group'], 0xffffffff) as GroupId
+  const from = numberFromJson('from', json['from'], 0xffff) as BrokerId
+  if (from === 0)
+    throw new RequestProblem(400, 'Malformed message', "'from' must be a broker id, starting at 1.")
+  const { message } = json
+  const kind = kinds.find((known) => known === (message['kind'] ?? kinds[0]))
+  if (kind === undefined) {
+    const detail = `This endpoint takes ${kinds.join(', ')}, not ${JSON.stringify(message['kind'])}.`
+    throw new RequestProblem(400, 'Malformed message', detail)
+  }
+  const replies = await handlers.onTypedMessage(from, group, messageFromJson(kind, message))
+  return { messages: replies.map(messageToJson) }
+}
+
+function authorize(request: IncomingMessage, secrets: readonly Buffer[]): void {
+  if (!isLoopback(request.socket.remoteAddress)) {
+    throw new RequestProblem(403, 'Loopback only', 'JSON messages are accepted only from this machine.')
+  }
+  if (secrets.length === 0) return
+  const given = request.headers.authorization ?? ''
+  // Hash both values first, so that timing reveals neither the contents nor the length.
+  const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+  if (!secrets.some((secret) => timingSafeEqual(digest(given), digest(`Bearer ${secret.toString('hex')}`)))) {
+    const hint = 'Send the cluster secret in hex: Authorization: Bearer <secret>.'
+    throw new RequestProblem(401, 'Not authenticated', 'The bearer token is missing or wrong.', hint)
+  }
+}

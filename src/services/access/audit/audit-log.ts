@@ -1,0 +1,163 @@
+import { hash } from 'node:crypto'
+import type { Logger } from '../../../base/observability/logger.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import { HIDDEN, redact, SECRET_NAMES } from '../../../base/redact.ts'
+import type { Audit, AuditEvent } from './events.ts'
+import { RefusalWindow } from './refusal-window.ts'
+import { TopicWriter, type AuditDestination } from './topic-writer.ts'
+
+/** How long a stopping broker waits for the audit topic. */
+const FLUSH_MS = 1_500
+/** No client can trim the audit topic, so a request without an effect cannot put longer texts into it. No valid path is longer. */
+const TEXT_LENGTH_MAX = 600
+/** These could steer the terminal of a reader, or reorder what it shows. */
+const INVISIBLE = /[\p{Cc}\p{Cf}]/gu
+/** The losses of further principals are counted together. */
+const LOSERS_MAX = 100
+
+export interface AuditLogOptions {
+  readonly broker: BrokerId
+  readonly clock: Timers
+  readonly wallMs: () => number
+  readonly newId: () => string
+  readonly logger: Logger
+  /** Writes its lines whatever `logLevel` says. */
+  readonly auditLogger: Logger
+}
+
+/** Writes each event to the broker's log at once, and to the audit topic in the background. */
+export class AuditLog implements Audit {
+  /** By the first right that was missing. */
+  readonly refusalCounts = new Map<string, number>()
+  readonly #options: AuditLogOptions
+  readonly #refusals: RefusalWindow
+  readonly #writer: TopicWriter
+  /** Events that found no room in the buffer, by principal, until the topic has their counts. */
+  readonly #losses = new Map<string | undefined, number>()
+  #destination: AuditDestination | undefined
+  #isStopped = false
+
+  constructor(options: AuditLogOptions) {
+    this.#options = options
+    const { clock, newId, logger } = options
+    this.#refusals = new RefusalWindow(clock, (event) => this.record(event))
+    const onLoss = () =>
+      logger.warn(
+        {},
+        'The audit topic is not writable and its buffer is full. New events are only in this log.',
+      )
+    const onStuck = (error: unknown) =>
+      logger.warn(
+        { reason: String(error) },
+        'Appends to the audit topic keep failing. The broker buffers the events and retries.',
+      )
+    this.#writer = new TopicWriter({ clock, newId, onLoss, onStuck, onRoom: () => this.#recordLosses() })
+  }
+
+  /** Events that are missing from the topic. */
+  get lostCount(): number {
+    return this.#writer.lostCount
+  }
+
+  /** Events that wait for the topic. */
+  get bufferedCount(): number {
+    return this.#writer.bufferedCount
+  }
+
+  /** Call this once the metadata is current. Earlier events have waited in the buffer. */
+  start(destination: AuditDestination): void {
+    this.#destination = destination
+    this.#writer.start(destination)
+  }
+
+  record(event: AuditEvent): void {
+    const { logger, auditLogger } = this.#options
+    // A cluster that never had credentials cannot name its callers, so its events are ordinary log lines.
+    const isOrdinary = this.#destination?.isWanted() === false
+    const safe = withoutSecrets(event)
+    ;(isOrdinary ? logger : auditLogger).info({ audit: true, ...safe }, sentenceOf(safe))
+    this.#store(safe)
+  }
+
+  recordRefusal(event: AuditEvent): void {
+    const right = event.scope?.split(/[: ]/, 1)[0]
+    if (right !== undefined) this.refusalCounts.set(right, (this.refusalCounts.get(right) ?? 0) + 1)
+    if (!this.#isStopped) this.#refusals.add({ ...event, target: shorten(event.target) })
+  }
+
+  /** For an event that is in the broker's log already. */
+  recordLogged(event: AuditEvent): void {
+    this.#store(withoutSecrets(event))
+  }
+
+  /** Summarizes the refusals so far, and waits briefly for the topic. Never rejects. */
+  flush(): Promise<void> {
+    this.#refusals.close()
+    return this.#writer.flush(FLUSH_MS)
+  }
+
+  stop(): void {
+    if (this.#isStopped) return
+    this.#isStopped = true
+    this.#refusals.close()
+    this.#writer.stop()
+    const count = this.bufferedCount
+    if (count > 0 && this.#destination?.isWanted() === true)
+      this.#options.logger.warn(
+        { count },
+        'The last audit events may be missing from the audit topic. They are in this log.',
+      )
+  }
+
+  #store(event: AuditEvent): void {
+    const { broker, wallMs } = this.#options
+    const json = JSON.stringify({ time: new Date(wallMs()).toISOString(), broker, ...event })
+    if (this.#writer.add(json, { isMinor: !mayHaveEffect(event) })) return
+    const isNamed = this.#losses.size < LOSERS_MAX || this.#losses.has(event.principal)
+    const principal = isNamed ? event.principal : undefined
+    this.#losses.set(principal, (this.#losses.get(principal) ?? 0) + 1)
+  }
+
+  /** Tells the readers of the topic whose events they must look up in this broker's log. */
+  #recordLosses(): void {
+    const losses = [...this.#losses]
+    this.#losses.clear()
+    for (const [principal, count] of losses)
+      this.#store({ event: 'events-lost', outcome: 'done', target: '*', principal, count })
+  }
+}
+
+function mayHaveEffect({ outcome, code }: AuditEvent): boolean {
+  return outcome === 'done' || code === 'outcome-unknown' || code === 'internal'
+}
+
+/** The fields of a change stay whole, and names that a caller chooses below them, such as claims, hide nothing. */
+function withoutSecrets(event: AuditEvent): AuditEvent {
+  const isWhole = mayHaveEffect(event)
+  function clean(this: unknown, name: string, value: unknown): unknown {
+    if (this === event.changes && SECRET_NAMES.includes(name)) return HIDDEN
+    if (typeof value !== 'string') return value
+    return (isWhole && this !== event ? value : shorten(value)).replaceAll(INVISIBLE, codeOf)
+  }
+  const safe = JSON.parse(redact(JSON.stringify(event, clean))) as AuditEvent
+  const altered = (['principal', 'target'] as const).filter((name) => safe[name] !== event[name])
+  if (altered.length === 0) return safe
+  return {
+    ...safe,
+    hashes: Object.fromEntries(altered.map((name) => [name, hash('sha256', event[name]!).slice(0, 16)])),
+  }
+}
+
+function codeOf(character: string): string {
+  return `<U+${character.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')}>`
+}
+
+function shorten(text: string): string {
+  return text.slice(0, TEXT_LENGTH_MAX)
+}
+
+function sentenceOf({ event, outcome, count }: AuditEvent): string {
+  if (count !== undefined) return `Audit: ${event} was refused again.`
+  return `Audit: ${event} ${{ done: 'succeeded', refused: 'was refused', failed: 'failed' }[outcome]}.`
+}

@@ -1,0 +1,304 @@
+import { SynodError } from '../../base/errors.ts'
+import { loginClaims, tokenClaims, type TokenSpec } from './derived-claims.ts'
+import { intersect, type Grant } from './grants.ts'
+import type { Issuer, Jwts } from './issuers.ts'
+import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
+import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
+import { principalOf } from './rules.ts'
+import type { CertificateIdentity, JwtIdentity, Statement } from './statement.ts'
+import {
+  LOGIN_LENGTH_MAX,
+  SECRET_TOKEN_MS_MAX,
+  signerOf,
+  signToken,
+  TOKEN_LENGTH_MAX,
+  TOKEN_PREFIX,
+  verifyToken,
+  type SignedToken,
+  type TokenClaims,
+} from './tokens.ts'
+
+/** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
+export interface Caller {
+  /** The Authorization header. */
+  readonly authorization: string | undefined
+  /** The client's IP address. Checks that have to wait are charged to it. */
+  readonly address: string
+  /** The ticket in the URL. `isFrom` says whether the request comes from the origin that it was made for. */
+  readonly ticket?:
+    { readonly text: string; readonly isFrom: (origin: string | undefined) => boolean } | undefined
+  /** The login cookie, if it counts for this request. */
+  readonly login?: string | undefined
+  /** A proxy says that it relays the request for another machine. */
+  readonly isRelayed: boolean
+  /** The connection is encrypted, or comes from the broker's own machine. */
+  readonly isPrivate: boolean
+  /** The connection's client certificate, if it counts for this request. A string says why it is not valid. */
+  readonly certificate?: Statement | string | undefined
+}
+
+/** The credentials in the metadata. */
+export interface Credentials {
+  /** No key and no issuer exists. Expired keys count, so a cluster never opens by itself. */
+  readonly isEmpty: boolean
+  /** Also knows the id `anonymous`. */
+  key(id: string): Key | undefined
+  keyByHash(hash: string): Key | undefined
+  /** Sorted by name. */
+  issuers(): readonly Issuer[]
+}
+
+export interface AuthenticatorOptions {
+  readonly credentials: () => Credentials
+  /** While no key exists: 'local' opens the cluster to this machine, and 'all' to every caller. */
+  readonly openTo: () => 'none' | 'local' | 'all'
+  /** The first one signs tokens. All of them verify. */
+  readonly clusterSecrets: () => readonly Buffer[]
+  readonly wallMs: () => number
+  readonly jwts: Jwts
+}
+
+const BEARER = /^bearer +/i
+/** The header of a JWT begins with `{`. */
+const JWT_START = /^e[w-z]/
+const FIRST_KEY =
+  'Create the first key on a broker’s machine: synod key create ops --grant admin --config broker.yaml'
+const WHY_CLOSED = {
+  none: `The cluster is closed, because other machines can reach it. ${FIRST_KEY}`,
+  local: `The cluster is open only to its own machine, but a proxy forwarded this request. ${FIRST_KEY}`,
+}
+const ADMIN: readonly Grant[] = ['admin']
+
+/** Turns credentials into principals, from this broker's own metadata. */
+export class Authenticator {
+  readonly #options: AuthenticatorOptions
+  /** A change replaces the entry of a key, so a cached principal is never stale. */
+  readonly #keyPrincipals = new WeakMap<Key, Principal>()
+  readonly #issuedPrincipals = new WeakMap<Statement, { issuer: Issuer; principal: Principal }>()
+
+  constructor(options: AuthenticatorOptions) {
+    this.#options = options
+  }
+
+  /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired', and those of `Jwts`. */
+  identify(caller: Caller): Principal | Promise<Principal> {
+    const { authorization } = caller
+    if (authorization === undefined)
+      return this.#ofLogin(caller) ?? this.#ofCertificate(caller) ?? this.#anonymous(caller.isRelayed)
+    const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
+    if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
+    if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
+    const anonymous = this.#anonymous(caller.isRelayed)
+    // A proxy in front of an open cluster may pass on the credentials that it has checked itself.
+    if (anonymous.isOpen) return anonymous
+    if (anonymous.whyClosed === undefined && JWT_START.test(credential)) {
+      const verified = this.#options.jwts.verify(credential, caller.address)
+      return verified instanceof Promise
+        ? verified.then((each) => this.resolve(each))
+        : this.resolve(verified)
+    }
+    throw new SynodError('unauthenticated', 'The Authorization header holds no key, token or JWT.', {
+      hint: anonymous.whyClosed,
+    })
+  }
+
+  /** The principal of a verified identity, with its current rights. Errors: 'unauthenticated', 'token-expired'. */
+  resolve(identity: Identity): Principal {
+    if (identity.kind === 'anonymous') return this.#anonymous(identity.isRemote)
+    if (identity.kind === 'key') return this.#ofKey(this.#existingKey(identity.keyId))
+    if (identity.kind === 'certificate') return this.#ofIssued(identity)
+    const { expiresAtMs } = identity
+    if (expiresAtMs <= this.#options.wallMs())
+      throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
+    // Open connections and tickets outlast the check of the signature. With this code, clients get a new token.
+    if (
+      'signer' in identity &&
+      !this.#options.clusterSecrets().some((each) => signerOf(each) === identity.signer)
+    )
+      throw new SynodError('token-expired', 'The cluster secret that signed the token was removed.')
+    if (identity.kind === 'jwt') return this.#ofIssued(identity)
+    if (identity.kind === 'cluster-secret')
+      return { id: CLUSTER_SECRET, name: CLUSTER_SECRET, identity, grants: ADMIN, limits: {}, expiresAtMs }
+    const key = this.#ofKey(this.#existingKey(identity.keyId))
+    return {
+      ...key,
+      name: identity.subject === undefined ? key.name : `${key.name}/${identity.subject}`,
+      identity,
+      grants: identity.grants === undefined ? key.grants : intersect(identity.grants, key.grants),
+      expiresAtMs: Math.min(expiresAtMs, key.expiresAtMs ?? Infinity),
+    }
+  }
+
+  /** Errors: 'forbidden', 'invalid-config', 'invalid-field'. */
+  createToken(principal: Principal, spec: TokenSpec): SignedToken {
+    const signed = this.#sign(tokenClaims(principal, spec, this.#options.wallMs()))
+    if (signed.token.length <= TOKEN_LENGTH_MAX) return signed
+    throw new SynodError(
+      'invalid-field',
+      `These grants make a token longer than ${TOKEN_LENGTH_MAX} bytes.`,
+      {
+        hint: 'Use fewer grants, for example one with a prefix: read:orders-*.',
+      },
+    )
+  }
+
+  /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
+  createLogin(principal: Principal): SignedToken {
+    const signed = this.#sign(
+      loginClaims(principal, this.#options.credentials().issuers(), this.#options.wallMs()),
+    )
+    if (signed.token.length <= LOGIN_LENGTH_MAX) return signed
+    throw new SynodError(
+      'invalid-config',
+      'These credentials have too many grants or claims to fit into a cookie.',
+      {
+        hint: 'Log in with a key, or use fewer grants, for example one with a prefix: read:orders-*.',
+      },
+    )
+  }
+
+  #sign(claims: TokenClaims): SignedToken {
+    const [secret] = this.#options.clusterSecrets()
+    if (secret !== undefined) return { token: signToken(secret, claims), expiresAtMs: claims.expiresAtMs }
+    throw new SynodError('invalid-config', 'This broker has no cluster secret to sign tokens with.', {
+      hint: 'Set clusterSecretFile on all brokers.',
+    })
+  }
+
+  /** All clusters on localhost share their cookies, so an open one ignores them. */
+  #ofLogin({ login }: Caller): Principal | undefined {
+    if (login === undefined || this.#options.credentials().isEmpty) return undefined
+    const claims = verifyToken(this.#options.clusterSecrets(), login)
+    if (claims !== undefined && 'isLogin' in claims) return this.resolve(claims)
+    throw new SynodError('unauthenticated', 'The login is corrupt, or belongs to another cluster.', {
+      hint: 'Log in again.',
+    })
+  }
+
+  #anonymous(isRemote: boolean): Principal {
+    const credentials = this.#options.credentials()
+    const identity = { kind: 'anonymous', isRemote } as const
+    const { grants, limits: stored } = credentials.key(ANONYMOUS)!
+    // Without grants, anonymous requests are mostly sessions that will send a token. Many can share one address.
+    const limits = grants.length === 0 ? {} : stored
+    if (!credentials.isEmpty) return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits }
+    const openTo = this.#options.openTo()
+    if (openTo === 'all' || (openTo === 'local' && !isRemote))
+      return { id: ANONYMOUS, name: ANONYMOUS, identity, grants: ADMIN, limits: {}, isOpen: true }
+    return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits, whyClosed: WHY_CLOSED[openTo] }
+  }
+
+  /** Without an issuer for them, certificates are no credentials. */
+  #ofCertificate(caller: Caller): Principal | undefined {
+    const issuer = this.#options
+      .credentials()
+      .issuers()
+      .find(({ kind }) => kind === 'certificate')
+    const certificate = issuer && caller.certificate
+    if (issuer === undefined || certificate === undefined) return undefined
+    if (typeof certificate === 'object')
+      return this.#ofIssued({ kind: 'certificate', issuerName: issuer.name, ...certificate }, certificate)
+    throw new SynodError('unauthenticated', `The client certificate is not valid: ${certificate}.`, {
+      hint: 'Use a current certificate of a CA in the broker’s public.tls.clientCaFile, or send a key.',
+    })
+  }
+
+  /** `statement` is the same object in all requests with one credential, so the rules are evaluated once for it. */
+  #ofIssued(identity: JwtIdentity | CertificateIdentity, statement: Statement = identity): Principal {
+    const { credentials, jwts, wallMs } = this.#options
+    const { kind, issuerName, expiresAtMs } = identity
+    const issuer = credentials()
+      .issuers()
+      .find(({ name }) => name === issuerName)
+    if (issuer?.kind !== kind)
+      throw new SynodError('unauthenticated', `The issuer '${issuerName}' was removed.`, {
+        hint: 'Ask an administrator for other credentials.',
+      })
+    if (identity.kind === 'jwt' && issuer.kind === 'jwt' && !jwts.isTrusted(identity, issuer))
+      throw new SynodError(
+        'unauthenticated',
+        `The keys or settings of the issuer '${issuerName}' have changed.`,
+        {
+          hint: 'Get a new JWT.',
+        },
+      )
+    // TLS checks the expiry only in the handshake, and a connection can last for weeks.
+    if (kind === 'certificate' && expiresAtMs <= wallMs())
+      throw new SynodError(
+        'unauthenticated',
+        `The client certificate expired at ${new Date(expiresAtMs).toISOString()}.`,
+        { hint: 'Connect again with a new certificate.' },
+      )
+    const known = this.#issuedPrincipals.get(statement)
+    if (known?.issuer === issuer) return known.principal
+    const principal = principalOf(identity, issuer)
+    this.#issuedPrincipals.set(statement, { issuer, principal })
+    return principal
+  }
+
+  /** Looks the key up by its hash, so the time that this takes says nothing about a stored id or secret. */
+  #findKey(text: string): Key {
+    const key = this.#options.credentials().keyByHash(hashKey(text))
+    if (key !== undefined) return key
+    if (isWellFormedKey(text))
+      throw new SynodError('unauthenticated', 'The key was revoked, or belongs to another cluster.', {
+        hint: 'Ask an administrator for a new key.',
+      })
+    throw new SynodError('unauthenticated', 'The key is incomplete or mistyped.', {
+      hint: 'Copy it again. A key has 72 characters.',
+    })
+  }
+
+  #existingKey(id: string): Key {
+    const key = this.#options.credentials().key(id)
+    if (key !== undefined) return key
+    throw new SynodError('unauthenticated', `The key ${id} was revoked.`, {
+      hint: 'Ask an administrator for a new key.',
+    })
+  }
+
+  #ofKey(key: Key): Principal {
+    const { id, name, grants, limits, expiresAtMs } = key
+    if (expiresAtMs !== undefined && expiresAtMs <= this.#options.wallMs())
+      throw new SynodError(
+        'unauthenticated',
+        `The key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
+        {
+          hint: `An administrator can extend it: synod key alter ${id} --expires 90d`,
+        },
+      )
+    let principal = this.#keyPrincipals.get(key)
+    if (principal === undefined) {
+      principal = { id: `key:${id}`, name, identity: { kind: 'key', keyId: id }, grants, limits, expiresAtMs }
+      this.#keyPrincipals.set(key, principal)
+    }
+    return principal
+  }
+
+  #verify(token: string, caller: Caller): Identity {
+    const claims = verifyToken(this.#options.clusterSecrets(), token)
+    if (claims === undefined)
+      throw new SynodError(
+        'unauthenticated',
+        'The token is corrupt, or was signed with another cluster secret.',
+        {
+          hint: 'Get a new token. If you used --config or --data, check that it belongs to this cluster.',
+        },
+      )
+    if (claims.kind !== 'cluster-secret') return claims
+    if (!caller.isPrivate)
+      throw new SynodError('unauthenticated', 'The cluster secret is accepted only over TLS, or locally.', {
+        hint: 'Run the command on the broker’s machine, or use a key.',
+      })
+    if (claims.expiresAtMs > this.#options.wallMs() + SECRET_TOKEN_MS_MAX)
+      throw new SynodError('unauthenticated', 'A token of the cluster secret may last one minute at most.', {
+        hint: 'Check the clocks of both machines.',
+      })
+    return claims
+  }
+}
+
+/** Empty for other schemes. Basic is not supported, because browsers would resend it on their own. */
+function bearerOf(authorization: string): string {
+  return BEARER.test(authorization) ? authorization.replace(BEARER, '') : ''
+}

@@ -1,0 +1,178 @@
+import { ANONYMOUS, groupOf, holderOf, type Principal } from '../principal.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { networkOf, type Holder } from '../../../base/pools/holder.ts'
+import { sleep } from '../../../base/time/clock.ts'
+import { BURST_SECONDS, type LocalLimit, type Rate, type UsageTable } from './usage.ts'
+
+/** A slowed stream checks this often whether it has ended, or its limit was raised. */
+const PAUSE_MS_MAX = 500
+/** The broker cannot know when another stream will close. */
+const STREAM_RETRY_MS = 1_000
+
+/** The share of a request that small work counts as: a frame, a further partition, or an ack that finishes nothing. */
+export const SMALL_COST = 0.1
+/** A request may read or write this many partitions at no extra cost. */
+const FREE_PARTITIONS = 10
+/** Looking at this many items in memory costs as much as a request. */
+const SCANNED_PER_REQUEST = 5_000
+
+const UNITS: Readonly<Record<LocalLimit, string>> = {
+  requestsPerSecond: 'requests per second',
+  produceBytesPerSecond: 'produced bytes per second',
+  readBytesPerSecond: 'read bytes per second',
+  streams: 'open streams',
+}
+
+/**
+ * Applies a caller's limits to one request or connection. Work may start while its bucket is above zero, and pays
+ * afterwards, so a record of any size passes eventually. Without a limit, each method returns after one comparison.
+ */
+export class Meter {
+  #principal: Principal
+  #holder: Holder | undefined
+  readonly #usage: UsageTable
+  readonly #address: string
+  #stream: { readonly callerId: string; holdCount: number } | undefined
+
+  constructor(usage: UsageTable, principal: Principal, address: string) {
+    this.#usage = usage
+    this.#principal = principal
+    this.#address = address
+  }
+
+  /** A long request replaces it when the caller's rights change. */
+  get principal(): Principal {
+    return this.#principal
+  }
+
+  set principal(principal: Principal) {
+    this.#principal = principal
+    this.#holder = undefined
+  }
+
+  /** Callers with the same id share their limits. The id of an anonymous caller is its address. */
+  get callerId(): string {
+    const { id, isOpen } = this.principal
+    return id === ANONYMOUS && isOpen !== true ? networkOf(this.#address) : id
+  }
+
+  /** The caller in the write queue. Unlike in a pool, all users of one key are one caller. */
+  get writer(): Pick<Holder, 'group' | 'caller'> {
+    return { group: groupOf(this.principal), caller: this.callerId }
+  }
+
+  /** To whom pools charge this request or connection. */
+  get holder(): Holder {
+    return (this.#holder ??= holderOf(this.#principal, this.#address))
+  }
+
+  /** Errors: 'rate-limited' if the bucket is empty. */
+  check(rate: Rate): void {
+    const waitMs = this.#waitMs(rate)
+    if (waitMs > 0) throw this.#exceeded(rate, waitMs)
+  }
+
+  /** Checks the rate of requests, and pays for one. Errors: 'rate-limited'. */
+  admitRequest(): void {
+    this.check('requestsPerSecond')
+    this.pay('requestsPerSecond', 1)
+  }
+
+  pay(rate: Rate, amount: number): void {
+    const { limits } = this.principal
+    if (limits[rate] !== undefined) this.#usage.spent(this.callerId, limits)[rate] += amount
+  }
+
+  /** Pays for a request that reads or writes this many partitions. */
+  payPartitions(count: number): void {
+    if (count > FREE_PARTITIONS) this.pay('requestsPerSecond', (count - FREE_PARTITIONS) * SMALL_COST)
+  }
+
+  /** Pays for a request that looks at this many groups or open records. */
+  payScan(count: number): void {
+    this.pay('requestsPerSecond', Math.floor(count / SCANNED_PER_REQUEST))
+  }
+
+  /**
+   * Undefined if the bucket is above zero. Otherwise it waits for the present debt, but not for later payments, so a
+   * connection that floods cannot starve the caller's other ones.
+   */
+  payOff(rate: Rate, isWanted: () => boolean): Promise<void> | undefined {
+    const waitMs = this.#waitMs(rate)
+    return waitMs === 0 ? undefined : this.#pauseFor(waitMs, rate, isWanted)
+  }
+
+  /** Undefined if the bucket is above zero. Otherwise a promise that resolves when it is worth asking again. */
+  pause(rate: Rate): Promise<void> | undefined {
+    const waitMs = this.#waitMs(rate)
+    if (waitMs === 0) return undefined
+    this.#usage.countLimited(rate)
+    return sleep(this.#usage.timers, Math.min(waitMs, PAUSE_MS_MAX))
+  }
+
+  /** Errors: 'rate-limited' if the caller may not open another stream. */
+  checkStreams(): void {
+    if (this.left('streams') === 0) throw this.#exceeded('streams', STREAM_RETRY_MS)
+  }
+
+  /**
+   * Counts a stream until the returned function is called. Streams count even without a limit, because the caller may
+   * get one later. A session that renews its credentials calls this again, and still counts once. Errors: 'rate-limited'.
+   */
+  openStream(): () => void {
+    const { callerId } = this
+    if (this.#stream?.callerId !== callerId || this.#stream.holdCount === 0) {
+      this.checkStreams()
+      this.#usage.addStreams(callerId, 1)
+      this.#stream = { callerId, holdCount: 0 }
+    }
+    const stream = this.#stream
+    stream.holdCount++
+    return () => {
+      if (--stream.holdCount === 0) this.#usage.addStreams(callerId, -1)
+    }
+  }
+
+  /** The tokens or streams that are left. Undefined without a limit. */
+  left(name: LocalLimit): number | undefined {
+    const { limits } = this.principal
+    const limit = limits[name]
+    if (limit === undefined) return undefined
+    if (name === 'streams') return Math.max(0, limit - this.#usage.streamCount(this.callerId))
+    return Math.max(0, Math.floor(limit * BURST_SECONDS - this.#usage.spent(this.callerId, limits)[name]))
+  }
+
+  async #pauseFor(waitMs: number, rate: Rate, isWanted: () => boolean): Promise<void> {
+    for (
+      let leftMs = waitMs;
+      leftMs > 0 && isWanted();
+      leftMs = Math.min(leftMs - PAUSE_MS_MAX, this.#waitMs(rate))
+    ) {
+      this.#usage.countLimited(rate)
+      await sleep(this.#usage.timers, Math.min(leftMs, PAUSE_MS_MAX))
+    }
+  }
+
+  #waitMs(rate: Rate): number {
+    const { limits } = this.principal
+    const perSecond = limits[rate]
+    if (perSecond === undefined) return 0
+    const debt = this.#usage.spent(this.callerId, limits)[rate] - perSecond * BURST_SECONDS
+    return debt < 0 ? 0 : Math.floor((debt / perSecond) * 1000) + 1
+  }
+
+  #exceeded(limit: LocalLimit, retryAfterMs: number): SynodError {
+    this.#usage.countLimited(limit)
+    const { name, limits } = this.principal
+    return new SynodError(
+      'rate-limited',
+      `'${name}' has reached its limit of ${limits[limit]} ${UNITS[limit]}.`,
+      {
+        hint:
+          limit === 'streams' ? 'Close a stream, or put several subscriptions on one session.' : undefined,
+        facts: { limit },
+        retryAfterMs,
+      },
+    )
+  }
+}

@@ -1,0 +1,107 @@
+import type { Limits } from '../principal.ts'
+import type { Timers } from '../../../base/time/clock.ts'
+
+export const RATES = ['requestsPerSecond', 'produceBytesPerSecond', 'readBytesPerSecond'] as const
+export type Rate = (typeof RATES)[number]
+/** The limits that each broker enforces by itself. */
+export type LocalLimit = Rate | 'streams'
+
+/** A token bucket holds the tokens of this many seconds. */
+export const BURST_SECONDS = 5
+/** The most callers whose buckets are remembered. Each takes about 300 bytes. */
+export const CALLERS_MAX = 50_000
+
+/** The three token buckets of one caller. It stores the spent tokens, so a changed limit needs no conversion. */
+class Buckets {
+  readonly spent: Record<Rate, number> = {
+    requestsPerSecond: 0,
+    produceBytesPerSecond: 0,
+    readBytesPerSecond: 0,
+  }
+  limits: Limits
+  #atMs: number
+
+  constructor(limits: Limits, nowMs: number) {
+    this.limits = limits
+    this.#atMs = nowMs
+  }
+
+  get isFull(): boolean {
+    return RATES.every((rate) => this.spent[rate] === 0)
+  }
+
+  refill(nowMs: number): void {
+    const seconds = (nowMs - this.#atMs) / 1000
+    this.#atMs = nowMs
+    for (const rate of RATES) {
+      const perSecond = this.limits[rate]
+      this.spent[rate] = perSecond === undefined ? 0 : Math.max(0, this.spent[rate] - perSecond * seconds)
+    }
+  }
+}
+
+/** What each caller has used at this broker. `Meter` compares it with the limits. */
+export class UsageTable {
+  readonly timers: Timers
+  /** How often each limit has rejected a request or paused a stream. */
+  readonly limitedCounts = new Map<LocalLimit, number>()
+  /** Oldest first. A caller whose buckets are full needs no entry. */
+  readonly #buckets = new Map<string, Buckets>()
+  /** Bounded by the connection limit. */
+  readonly #streamCounts = new Map<string, number>()
+
+  constructor(timers: Timers) {
+    this.timers = timers
+  }
+
+  get size(): number {
+    return this.#buckets.size
+  }
+
+  /** The tokens that the caller has spent, as of now. The result may be changed, but not kept. */
+  spent(caller: string, limits: Limits): Record<Rate, number> {
+    const nowMs = this.timers.nowMs()
+    let buckets = this.#buckets.get(caller)
+    if (buckets === undefined) {
+      if (this.#buckets.size >= CALLERS_MAX) this.#forgetOldest()
+      this.#buckets.set(caller, (buckets = new Buckets(limits, nowMs)))
+    }
+    buckets.limits = limits
+    buckets.refill(nowMs)
+    return buckets.spent
+  }
+
+  streamCount(caller: string): number {
+    return this.#streamCounts.get(caller) ?? 0
+  }
+
+  addStreams(caller: string, count: 1 | -1): void {
+    const total = this.streamCount(caller) + count
+    if (total === 0) this.#streamCounts.delete(caller)
+    else this.#streamCounts.set(caller, total)
+  }
+
+  countLimited(limit: LocalLimit): void {
+    this.limitedCounts.set(limit, (this.limitedCounts.get(limit) ?? 0) + 1)
+  }
+
+  /** Forgets the callers whose buckets have filled up again. Call it about once per second. */
+  sweep(): void {
+    const nowMs = this.timers.nowMs()
+    for (const [caller, buckets] of this.#buckets) {
+      buckets.refill(nowMs)
+      if (buckets.isFull) this.#buckets.delete(caller)
+    }
+  }
+
+  /**
+   * A forgotten caller gets full buckets. Rejecting new callers instead would let a flood from many addresses lock
+   * all others out. A tenth goes at once, because a Map is slow to iterate after many single deletions at its start.
+   */
+  #forgetOldest(): void {
+    for (const caller of this.#buckets.keys()) {
+      if (this.#buckets.size <= CALLERS_MAX * 0.9) return
+      this.#buckets.delete(caller)
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import type { BrokerId } from '../../base/ids.ts'
+import type { Caller } from './authenticator.ts'
+import type { TokenSpec } from './derived-claims.ts'
+import type { Issuer, IssuerSpec, KeyStatus } from './issuers.ts'
+import type { Key, KeyChange, KeySpec } from './keys.ts'
+import type { Author, Identity, Principal } from './principal.ts'
+import type { SignedToken } from './tokens.ts'
+
+/** The result of a change of credentials. It holds at every broker except those in `brokersBehind`. */
+export interface Propagated<Value> {
+  readonly value: Value
+  /** The brokers that are down, or did not confirm the change in time. */
+  readonly brokersBehind: readonly BrokerId[]
+}
+
+/** `hasNewSecrets`: the cluster secrets have changed, which can end a token although its key is the same. */
+export type ChangeListener = (hasNewSecrets?: boolean) => Promise<void> | undefined
+
+/**
+ * Access control, as the gateway sees it. Besides the listed errors, each change can fail with 'forbidden',
+ * 'unauthenticated', 'upgrade-unfinished', 'no-leader', 'no-quorum' or 'outcome-unknown'.
+ */
+export interface Access {
+  /**
+   * Returns a promise only if it has to wait, which is never the case for a key at a running broker.
+   * Errors: 'unauthenticated', 'token-expired', 'overloaded', 'issuer-unavailable', and 'no-leader' while the broker starts.
+   */
+  identify(caller: Caller): Principal | Promise<Principal>
+  /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
+  resolve(identity: Identity): Principal
+  /**
+   * Calls `listener` whenever `resolve` may return something new, except for expiry. If it returns a promise, the broker
+   * confirms the change only after that. Returns a function that unsubscribes.
+   */
+  onChange(listener: ChangeListener): () => void
+  /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
+  createToken(principal: Principal, spec: TokenSpec): SignedToken
+  /** The token for a login cookie. Errors: 'forbidden', 'invalid-config'. */
+  createLogin(principal: Principal): SignedToken
+  /** `origin` is the page that may use the ticket. `identify` redeems it. */
+  createTicket(principal: Principal, origin: string | undefined): string
+
+  /** What counts against the principal's limit `partitions`. */
+  partitionsCreatedBy(principal: Principal): number
+
+  /** The anonymous entry, then the keys sorted by id. */
+  keys(): readonly Key[]
+  key(id: string): Key | undefined
+  /** The key has an open connection, which counts as a use. */
+  noteUse(id: string): void
+  /** The latest use of the key or its tokens, at all brokers that respond, since they started. Never rejects. */
+  lastUsedAtMs(id: string): Promise<number | undefined>
+  /** `text` is the secret, which cannot be retrieved later. Errors: 'invalid-config'. */
+  createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }>
+  /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */
+  alterKey(
+    id: string,
+    change: KeyChange,
+    ifRevision: number | undefined,
+    by: Author,
+  ): Promise<Propagated<Key>>
+  /** Errors: those of `alterKey`. */
+  revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
+
+  /** Sorted by name. */
+  issuers(): readonly Issuer[]
+  /** Undefined unless this is an issuer of JWTs. */
+  keyStatus(issuerName: string): KeyStatus | undefined
+  /** Errors: 'invalid-config', 'etag-mismatch'. */
+  putIssuer(
+    name: string,
+    spec: IssuerSpec,
+    ifVersion: string | undefined,
+    by: Author,
+  ): Promise<Propagated<Issuer> & { readonly isNew: boolean }>
+  /** Errors: 'not-found', 'etag-mismatch'. */
+  deleteIssuer(name: string, ifVersion: string | undefined, by: Author): Promise<Propagated<Issuer>>
+}

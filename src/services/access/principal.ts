@@ -1,0 +1,107 @@
+import { ANONYMOUS_GROUP, networkOf, strangerAt, type Holder } from '../../base/pools/holder.ts'
+import type { Grant } from './grants.ts'
+import type { CertificateIdentity, JwtIdentity } from './statement.ts'
+
+/** The id of the principal without credentials, and of the key entry that holds its grants. */
+export const ANONYMOUS = 'anonymous'
+export const CLUSTER_SECRET = 'cluster-secret'
+
+/** Quotas of one principal. An omitted one is unlimited. Rates and streams count at each broker. */
+export interface Limits {
+  readonly requestsPerSecond?: number | undefined
+  readonly produceBytesPerSecond?: number | undefined
+  readonly readBytesPerSecond?: number | undefined
+  /** Open WebSockets, streams and ingests. */
+  readonly streams?: number | undefined
+  /** Those that the principal has created, in all existing topics. */
+  readonly partitions?: number | undefined
+}
+
+/**
+ * What a verified credential has established. It is plain JSON and contains no secret, so it can be kept for the life
+ * of a connection, or sent to another broker. The grants follow from it and the current metadata.
+ */
+export type Identity =
+  | {
+      readonly kind: 'anonymous'
+      /** A proxy relayed the request for another machine. */ readonly isRemote: boolean
+    }
+  | { readonly kind: 'key'; readonly keyId: string }
+  | {
+      readonly kind: 'token'
+      readonly keyId: string
+      readonly subject?: string | undefined
+      /** Narrows the grants of the key. */
+      readonly grants?: readonly Grant[] | undefined
+      readonly expiresAtMs: number
+      /** The token is the content of a login cookie. */
+      readonly isLogin?: true | undefined
+    }
+  | { readonly kind: 'cluster-secret'; readonly expiresAtMs: number }
+  | JwtIdentity
+  | CertificateIdentity
+
+/** The caller of a request, with its rights at one moment. Long requests renew it with `Authenticator.resolve`. */
+export interface Principal {
+  /** `key:ID`, `jwt:ISSUER/SUBJECT`, `certificate:SUBJECT`, `anonymous` or `cluster-secret`. A token has the id of its key. */
+  readonly id: string
+  /** For people: the name of the key, followed by the subject of a token. For others, the end of the id. */
+  readonly name: string
+  readonly identity: Identity
+  readonly grants: readonly Grant[]
+  readonly limits: Limits
+  readonly expiresAtMs?: number | undefined
+  /** The version of the issuer whose rules gave these grants. */
+  readonly issuer?: { readonly name: string; readonly version: string }
+  /** The cluster has no credentials and asks for none, so the anonymous principal may do everything. */
+  readonly isOpen?: true
+  /** For an anonymous caller of a cluster that has no key yet: how to create one. */
+  readonly whyClosed?: string
+}
+
+/** The caller of a public endpoint whose credentials are wrong or cannot be checked yet. */
+export const UNKNOWN_CALLER: Principal = {
+  id: ANONYMOUS,
+  name: ANONYMOUS,
+  identity: { kind: 'anonymous', isRemote: true },
+  grants: [],
+  limits: {},
+}
+
+/** Whether the caller has neither credentials nor grants. Anyone can be such a caller, so it must be cheap to serve. */
+export function isStranger({ id, grants }: Principal): boolean {
+  return id === ANONYMOUS && grants.length === 0
+}
+
+/** To whom pools charge the work of a principal. `address` separates callers that have no subject. */
+export function holderOf(principal: Principal, address: string): Holder {
+  const { id, identity, issuer, grants } = principal
+  if (id === ANONYMOUS) return strangerAt(address)
+  const isAdmin = grants.includes('admin')
+  if (issuer !== undefined) return { group: groupOf(principal), caller: id, isAdmin }
+  const subject = identity.kind === 'token' ? identity.subject : undefined
+  return { group: id, caller: subject ?? networkOf(address), isAdmin }
+}
+
+/** The `group` of `holderOf`. */
+export function groupOf({ id, issuer }: Principal): string {
+  if (id === ANONYMOUS) return ANONYMOUS_GROUP
+  return issuer === undefined ? id : `issuer:${issuer.name}`
+}
+
+/** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */
+export interface Author {
+  readonly principal: string
+  readonly keyId?: string | undefined
+  readonly issuer?: Principal['issuer'] | undefined
+  /** The limit `partitions` of an issuer's principal. Apply looks that of a key up. */
+  readonly partitionsMax?: number | undefined
+}
+
+export function authorOf({ id, identity, issuer, limits }: Principal): Author {
+  if (issuer !== undefined) return { principal: id, issuer, partitionsMax: limits.partitions }
+  return 'keyId' in identity ? { principal: id, keyId: identity.keyId } : { principal: id }
+}
+
+/** The name of a key, which is also that of its principal. */
+export const KEY_NAME = /^[A-Za-z0-9][\w.@-]{0,63}$/

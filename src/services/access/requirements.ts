@@ -1,0 +1,106 @@
+import { SynodError } from '../../base/errors.ts'
+import { isNamedRight, may, type Grant, type Right } from './grants.ts'
+import { ANONYMOUS, type Principal } from './principal.ts'
+
+/**
+ * What an operation can require. Each requirement lists alternatives, and an alternative lists rights that are all
+ * needed. Errors suggest the first alternative, so it is the narrowest.
+ */
+export const REQUIREMENTS = {
+  'see-topic': [['read'], ['produce'], ['manage'], ['observe']],
+  read: [['read']],
+  produce: [['produce']],
+  manage: [['manage']],
+  consume: [['read', 'join']],
+  'create-group': [['read', 'join'], ['manage']],
+  'see-group': [['read', 'join'], ['manage'], ['observe']],
+  'read-parked': [
+    ['read', 'join'],
+    ['read', 'manage'],
+  ],
+  observe: [['observe']],
+  operate: [['operate']],
+  admin: [['admin']],
+} as const satisfies Record<string, readonly (readonly Right[])[]>
+
+export type Requirement = keyof typeof REQUIREMENTS
+
+/** The names that a request refers to. They need not exist, and they are not validated yet. */
+export interface Target {
+  readonly topic?: string | undefined
+  readonly group?: string | undefined
+}
+
+export function permits(grants: readonly Grant[], requirement: Requirement, target: Target = {}): boolean {
+  const alternatives: readonly (readonly Right[])[] = REQUIREMENTS[requirement]
+  return alternatives.some((rights) => rights.every((right) => may(grants, right, nameFor(right, target))))
+}
+
+/**
+ * Call this before looking anything up, so that the error does not reveal whether the target exists.
+ * Errors: 'unauthenticated' for an anonymous caller, otherwise 'forbidden'. Both list the missing grants in `scope`.
+ */
+export function authorize(principal: Principal, requirement: Requirement, target: Target = {}): void {
+  if (!permits(principal.grants, requirement, target))
+    throw refusal(principal, missingGrants(principal.grants, requirement, target))
+}
+
+/** The narrowest grants that would meet the requirement. Empty if it is met. */
+export function missingGrants(
+  grants: readonly Grant[],
+  requirement: Requirement,
+  target: Target = {},
+): Grant[] {
+  if (permits(grants, requirement, target)) return []
+  const rights: readonly Right[] = REQUIREMENTS[requirement][0]
+  return rights
+    .filter((right) => !may(grants, right, nameFor(right, target)))
+    .map((right) => grantOf(right, target))
+}
+
+/** Errors: 'unauthenticated', unless the caller has credentials or the cluster is open. */
+export function requireCredentials(principal: Principal): void {
+  if (principal.id === ANONYMOUS && !principal.isOpen) throw refusal(principal, [])
+}
+
+/** The error for a principal that lacks grants. It carries both for the audit log. */
+export class Refusal extends SynodError {
+  readonly principal: Principal
+  readonly missing: readonly Grant[]
+
+  constructor(principal: Principal, missing: readonly Grant[]) {
+    const grants = `the grant${missing.length === 1 ? '' : 's'} ${missing.join(' and ')}`
+    const [code, detail] =
+      principal.id === ANONYMOUS
+        ? (['unauthenticated', 'The request needs credentials, but has none.'] as const)
+        : (['forbidden', `The request needs ${grants}, which '${principal.name}' does not have.`] as const)
+    super(code, detail, {
+      hint: principal.whyClosed ?? rulesHint(principal),
+      facts: { scope: missing.join(' ') },
+    })
+    this.principal = principal
+    this.missing = missing
+  }
+}
+
+export function refusal(principal: Principal, missing: readonly Grant[]): SynodError {
+  return new Refusal(principal, missing)
+}
+
+/** The usual hint is about keys. */
+function rulesHint({ issuer, grants }: Principal): string | undefined {
+  if (issuer === undefined) return undefined
+  const what = grants.length === 0 ? 'any grant' : 'this'
+  return `No rule of the issuer gives you ${what}. To see why: synod whoami, or GET /v1/whoami. An administrator finds the rules with: synod issuer show ${issuer.name}`
+}
+
+/** The name in the target that a named right applies to. */
+export function nameFor(right: Right, { topic, group }: Target): string | undefined {
+  return right === 'join' ? group : topic
+}
+
+function grantOf(right: Right, target: Target): Grant {
+  if (!isNamedRight(right)) return right
+  // The name comes from the request, and the grant goes into a header.
+  return `${right}:${(nameFor(right, target) ?? '').slice(0, 249).replaceAll(/[^\w.-]/g, '?')}`
+}

@@ -1,0 +1,110 @@
+import { SynodError } from '../../base/errors.ts'
+import { valuesOf } from './claim-values.ts'
+import { covers, GRANT, intersect, type Grant } from './grants.ts'
+import type { Issuer, Rule } from './issuers.ts'
+import type { CertificateIdentity, JwtIdentity, Scalar, Statement } from './statement.ts'
+import type { Limits, Principal } from './principal.ts'
+
+/**
+ * A grant of a rule. `{sub}` follows a dot, and precedes a dot or the end. Otherwise the grant of `ann` could cover the
+ * topics of `anna`, and a subject could name any topic by itself.
+ */
+export const RULE_GRANT = new RegExp(
+  `${GRANT.source}|^(?:read|produce|manage|join):[\\w.-]{1,120}\\.\\{sub\\}(?:\\.[\\w.-]{0,60}\\*?)?$`,
+)
+export const PLACEHOLDER = '{sub}'
+/** Has no dot and no asterisk, so it cannot reach into the names of another subject. */
+const SUBJECT_IN_NAME = /^[\w-]{1,64}$/
+
+/**
+ * Applies an issuer's rules to a caller. All matching rules add their grants. Each limit is the highest that a matching
+ * rule sets, so a rule that says nothing about a limit does not lift it. Errors: 'unauthenticated'.
+ */
+export function principalOf(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): Principal {
+  rejectRevoked(identity, issuer)
+  const { kind, subject, expiresAtMs } = identity
+  const grants = new Set<Grant>()
+  const limits: Record<string, number> = {}
+  for (const rule of issuer.rules) {
+    const values = matchingValues(rule, identity)
+    if (values.length === 0) continue
+    for (const grant of grantsOf(rule, values, subject)) grants.add(grant)
+    for (const [name, limit] of Object.entries(rule.limits ?? {}) as [keyof Limits, number][])
+      limits[name] = Math.max(limits[name] ?? 0, limit)
+  }
+  const name = kind === 'jwt' ? `${issuer.name}/${subject}` : subject
+  const narrowed = identity.kind === 'jwt' ? identity.grants : undefined
+  const decidedBy = { name: issuer.name, version: issuer.version }
+  return {
+    id: `${kind}:${name}`,
+    name,
+    identity,
+    grants: narrowed === undefined ? [...grants] : intersect(narrowed, [...grants]),
+    limits,
+    expiresAtMs,
+    issuer: decidedBy,
+  }
+}
+
+/** The fewest values that give the same grants and limits today. A JWT can list hundreds of groups, and a cookie has 4 KiB. */
+export function neededValues(statement: Statement, rules: readonly Rule[]): Statement['matched'] {
+  const needed = new Map<string, Set<Scalar>>()
+  for (const rule of rules) {
+    const values = matchingValues(rule, statement)
+    if (values.length === 0) continue
+    const kept = [values[0]!, ...namedGrants(rule, values, statement.subject)]
+    needed.set(rule.claim, new Set([...(needed.get(rule.claim) ?? []), ...kept]))
+  }
+  return Array.from(needed, ([claim, values]) => [claim, ...values] as const)
+}
+
+export function matchingValues({ claim, value: pattern }: Rule, statement: Statement): Scalar[] {
+  // `"admin": false` must not match a rule that only asks for the claim `admin`.
+  return valuesOf(statement, claim).filter((value) =>
+    pattern === undefined ? Boolean(value) : isMatch(pattern, String(value)),
+  )
+}
+
+export function isMatch(pattern: string, value: string): boolean {
+  return pattern.endsWith('*') ? value.startsWith(pattern.slice(0, -1)) : value === pattern
+}
+
+/** What a rule gives to a caller whose `values` match it. */
+export function grantsOf(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
+  return [...filledIn(rule.grants, subject), ...namedGrants(rule, values, subject)]
+}
+
+export function fitsName(subject: string): boolean {
+  return SUBJECT_IN_NAME.test(subject)
+}
+
+function namedGrants(rule: Rule, values: readonly Scalar[], subject: string): Grant[] {
+  if (rule.within === undefined) return []
+  const within = filledIn(rule.within, subject)
+  // Not an intersection: many providers have a scope `admin` of their own, which must not give all of `within`.
+  return values.map(String).filter((value) => GRANT.test(value) && covers(within, value))
+}
+
+function rejectRevoked(identity: JwtIdentity | CertificateIdentity, issuer: Issuer): void {
+  const { kind, subject, claims, issuedAtMs = -Infinity } = identity
+  // Rules can match any name of a certificate, so any of them can be blocked.
+  const names = kind === 'jwt' ? [subject] : Object.values(claims).flat()
+  if (issuer.blocked.some((blocked) => names.includes(blocked)))
+    throw new SynodError('unauthenticated', `An administrator has blocked '${subject}'.`, {
+      hint: `See \`blocked\` in: synod issuer show ${issuer.name}`,
+    })
+  if (issuer.issuedAfterMs === undefined || issuedAtMs >= issuer.issuedAfterMs) return
+  const [what, time] = [kind === 'jwt' ? 'JWT' : 'certificate', new Date(issuer.issuedAfterMs).toISOString()]
+  throw new SynodError(
+    'unauthenticated',
+    `The cluster accepts a ${what} only if it was issued after ${time}.`,
+    {
+      hint: issuedAtMs === -Infinity ? 'The issuer must add the claim `iat`.' : `Get a new ${what}.`,
+    },
+  )
+}
+
+function filledIn(grants: readonly Grant[] = [], subject: string): readonly Grant[] {
+  if (!fitsName(subject)) return grants.filter((grant) => !grant.includes(PLACEHOLDER))
+  return grants.map((grant) => grant.replace(PLACEHOLDER, subject))
+}

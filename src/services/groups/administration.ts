@@ -1,0 +1,168 @@
+import { configError, groupConfigDiffers } from '../../base/errors.ts'
+import type { AlteredGroup, ConsumerGroups, GroupChange, GroupRef, RecordQuery } from './port/groups.ts'
+import { defaultGroupConfig, groupConfigProblem, groupDifferences, groupSettings } from './port/settings.ts'
+import type { GroupInfo, RecordAction, RecordState } from './port/status.ts'
+import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
+import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
+import { act, listRecords, summarizeErrors, type ActRequest } from './coordinator/record-list.ts'
+import { describeGroup } from './coordinator/status.ts'
+import { cycleCheck } from './dead-letter-cycles.ts'
+import { GroupCreator } from './group-creator.ts'
+import type { AlterCommand, DeleteCommand } from './machine/commands.ts'
+import { groupInfo } from './machine/queries.ts'
+import { groupKey, type ShardRouter } from './shard-router.ts'
+
+type GroupSpec = Parameters<ConsumerGroups['create']>[1]
+
+const ALTER_ATTEMPTS_MAX = 20
+
+function defineCalls(shards: ShardRouter) {
+  return {
+    find: shards.define('groups.find', 'read-only', async ({ leadership }, key: GroupKey) => {
+      await leadership.confirm()
+      return leadership.find(key) && groupInfo((await leadership.reach(key)).group)
+    }),
+    describe: shards.define('groups.describe', 'read-only', describeGroup),
+    lag: shards.define('groups.lag', 'read-only', async ({ leadership, lagSamples }, key: GroupKey) =>
+      lagSamples.of((await leadership.reach(key)).group),
+    ),
+    records: shards.define(
+      'groups.records',
+      'read-only',
+      ({ leadership }, [key, query]: [GroupKey, RecordQuery]) => listRecords(leadership, key, query),
+    ),
+    errors: shards.define(
+      'groups.errors',
+      'read-only',
+      ({ leadership }, [key, state]: [GroupKey, RecordState]) => summarizeErrors(leadership, key, state),
+    ),
+    alter: shards.define('groups.alter', 'idempotent', ({ leadership }, command: AlterCommand) =>
+      leadership.submit(command),
+    ),
+    act: shards.define('groups.act', 'idempotent', ({ leadership }, request: ActRequest) =>
+      act(leadership, request),
+    ),
+    delete: shards.define('groups.delete', 'idempotent', async ({ leadership }, command: DeleteCommand) => {
+      await leadership.submit(command).catch((error: unknown) => {
+        // The caller has just seen the group, so an earlier attempt has probably deleted it.
+        if (!hasCode(error, 'group-not-found')) throw error
+      })
+    }),
+  }
+}
+
+/**
+ * Creates, inspects and changes groups. A change first looks up the group's id, so that a delayed request cannot reach
+ * a newer group with the same name.
+ */
+export class Administration {
+  readonly #shards: ShardRouter
+  readonly #host: CoordinatorHost
+  readonly #createShards: () => Promise<unknown>
+  readonly #creator: GroupCreator
+  readonly #checkCycle: ReturnType<typeof cycleCheck>
+  readonly #calls: ReturnType<typeof defineCalls>
+
+  constructor(shards: ShardRouter, host: CoordinatorHost, createShards: () => Promise<unknown>) {
+    this.#shards = shards
+    this.#host = host
+    this.#createShards = createShards
+    this.#creator = new GroupCreator(shards)
+    this.#checkCycle = cycleCheck(shards)
+    this.#calls = defineCalls(shards)
+  }
+
+  async create(ref: GroupRef, spec: GroupSpec): ReturnType<ConsumerGroups['create']> {
+    const existing = await this.find(ref)
+    const result =
+      existing === undefined ? await this.#createNew(ref, spec) : { group: existing, created: false }
+    const differences = result.created ? [] : groupDifferences(spec, result.group)
+    if (differences.length > 0) throw groupConfigDiffers(ref.name, differences)
+    return result
+  }
+
+  async find(ref: GroupRef): Promise<GroupInfo | undefined> {
+    try {
+      return await this.#shards.call(ref, this.#calls.find, groupKey(ref))
+    } catch (error) {
+      if (!hasCode(error, 'group-not-found')) throw error
+      return undefined
+    }
+  }
+
+  describe(ref: GroupRef) {
+    return this.#shards.call(ref, this.#calls.describe, groupKey(ref))
+  }
+
+  lagSamples(ref: GroupRef) {
+    return this.#shards.call(ref, this.#calls.lag, groupKey(ref))
+  }
+
+  /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */
+  async alter(ref: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup> {
+    await this.#host.ends.check(ref.topic, change.seek ?? [])
+    await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)
+    for (let attempt = 0; attempt < ALTER_ATTEMPTS_MAX; attempt++) {
+      const { id, revision } = await this.#mustFind(ref)
+      const target = { group: id, request: this.#host.newId(), ifRevision: ifRevision ?? revision }
+      try {
+        return await this.#shards.call(ref, this.#calls.alter, { ...change, kind: 'alter', ...target })
+      } catch (error) {
+        if (ifRevision !== undefined || !hasCode(error, 'etag-mismatch')) throw error
+      }
+    }
+    throw overloaded(`Too many clients are changing group '${ref.name}' at once.`)
+  }
+
+  async delete(ref: GroupRef, ifRevision: number | undefined): Promise<void> {
+    const { id } = await this.#mustFind(ref)
+    await this.#shards.call(ref, this.#calls.delete, { kind: 'delete', group: id, ifRevision })
+  }
+
+  records(ref: GroupRef, query: RecordQuery) {
+    return this.#shards.call(ref, this.#calls.records, [groupKey(ref), query])
+  }
+
+  errors(ref: GroupRef, state: RecordState) {
+    return this.#shards.call(ref, this.#calls.errors, [groupKey(ref), state])
+  }
+
+  async act(ref: GroupRef, action: RecordAction, records: ActRequest['records']): Promise<number> {
+    const { id } = await this.#mustFind(ref)
+    const request = { key: groupKey({ ...ref, id }), request: this.#host.newId(), action, records }
+    return (await this.#shards.call(ref, this.#calls.act, request)).changed
+  }
+
+  async #createNew(ref: GroupRef, { mode = 'ordered', config, starts }: GroupSpec) {
+    const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
+    if (problem !== undefined) throw configError(problem)
+    await this.#host.ends.check(ref.topic, starts)
+    await this.#checkCycle(ref.topic, config.deadLetterTopic)
+    await this.#createShards()
+    const { topicId, name, partitions } = groupKey(ref)
+    const request = this.#host.newId()
+    try {
+      return await this.#creator.create({
+        kind: 'create',
+        request,
+        topicId,
+        name,
+        mode,
+        config,
+        partitions,
+        starts,
+      })
+    } catch (error) {
+      // Another client may have taken the last free place for the same group.
+      const group = hasCode(error, 'too-many-groups') ? await this.find(ref) : undefined
+      if (group === undefined) throw error
+      return { group, created: false }
+    }
+  }
+
+  async #mustFind(ref: GroupRef): Promise<GroupInfo> {
+    const group = await this.find(ref)
+    if (group === undefined) throw groupNotFound(groupKey(ref), ref.id !== undefined)
+    return group
+  }
+}

@@ -1,0 +1,136 @@
+import { setMaxListeners } from 'node:events'
+import { SynodError } from '../../../base/errors.ts'
+import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
+import type { Registry } from '../../../replication/hosting/registry.ts'
+import { Partition } from '../../log/partition.ts'
+import { json, type Call, type CallContext } from '../../../replication/routing/call.ts'
+import type { Router } from '../../../replication/routing/router.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import { InvariantError } from '../../../base/invariant.ts'
+import type { PartitionPlacement } from '../../../base/topic.ts'
+
+export interface ReplicaRange {
+  readonly start: number
+  readonly end: number
+  readonly leader?: BrokerId | undefined
+  /** The replica is not current, so the log may go on far beyond `end`. */
+  readonly isPartial?: boolean | undefined
+}
+
+interface RangeRequest {
+  readonly known: readonly (readonly [group: GroupId, end: number])[]
+  /** How long to wait for one of the logs to grow beyond its known end. */
+  readonly waitMs: number
+}
+
+interface Parts {
+  readonly registry: Registry
+  readonly router: Router
+  readonly heartbeats: Heartbeats
+}
+
+const REPLY_MS = 1_000
+/** Further requests do not wait, which leaves most of the transport's capacity to other calls. */
+const WAITING_REQUESTS_MAX = 2_000
+
+/** Asks replicas, here or at other brokers, where their logs start and end. One request covers many partitions. */
+export class RangeSources {
+  readonly #parts: Parts
+  readonly #call: Call<RangeRequest, (ReplicaRange | null)[]>
+  readonly #pending = new Map<AbortController, BrokerId>()
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#call = parts.router.calls.define({
+      name: 'groups.ranges',
+      request: json<RangeRequest>(),
+      reply: json<(ReplicaRange | null)[]>(),
+      effect: () => 'read-only',
+      run: (request, context) => this.#serve(request, context),
+    })
+    parts.heartbeats.events.on('change', () => {
+      for (const [abort, broker] of this.#pending) if (!this.#reaches(broker)) abort.abort()
+    })
+  }
+
+  local(group: GroupId): Partition | undefined {
+    return this.#parts.registry.get(group, Partition)
+  }
+
+  /** This broker, if its replica keeps up with the leader. Otherwise the same as `freshest`. */
+  nearest(placement: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
+    const { router } = this.#parts
+    const keepsUp = this.local(placement.group)?.isCurrent === true
+    return keepsUp && router.reachesLeader(placement.group) && !router.isCutOff(placement.group)
+      ? router.calls.self
+      : this.freshest(placement, hint)
+  }
+
+  /** The leader, or else any live replica. `hint` is the leader that a replica last named. */
+  freshest({ group, replicas }: PartitionPlacement, hint: BrokerId | undefined): BrokerId | undefined {
+    const { router } = this.#parts
+    const others = replicas.filter((broker) => broker !== router.calls.self)
+    const known = router.isCutOff(group) ? undefined : this.local(group)?.replica.paxos.leader
+    return [known, hint, ...others, router.calls.self].find(
+      (broker) => broker !== undefined && replicas.includes(broker) && this.#reaches(broker),
+    )
+  }
+
+  /** One element per partition, and null if the broker has no replica. Empty if the broker did not reply. */
+  async ask(
+    broker: BrokerId,
+    { known, waitMs }: RangeRequest,
+    abort = new AbortController(),
+  ): Promise<(ReplicaRange | null)[]> {
+    const { calls } = this.#parts.router
+    if (broker !== calls.self) {
+      if (this.#pending.size >= WAITING_REQUESTS_MAX) waitMs = 0
+      this.#pending.set(abort, broker)
+    }
+    try {
+      const context = { group: known[0]![0], timeoutMs: waitMs + REPLY_MS, abort }
+      return await calls.at(broker, this.#call, { known, waitMs }, context)
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      return []
+    } finally {
+      this.#pending.delete(abort)
+    }
+  }
+
+  #reaches(broker: BrokerId): boolean {
+    return this.#parts.router.calls.routes.reaches(broker)
+  }
+
+  async #serve(request: RangeRequest, { abort }: CallContext): Promise<(ReplicaRange | null)[]> {
+    const { known, waitMs } = request
+    const hasNoNews = known.every(([group, end]) => (this.local(group)?.highWatermark ?? Infinity) <= end)
+    if (waitMs > 0 && hasNoNews && !abort?.signal.aborted) await this.#growth(request, abort?.signal)
+    return known.map(([group]) => {
+      const local = this.local(group)
+      if (local === undefined) return null
+      const { logStart: start, highWatermark: end, isCurrent, replica } = local
+      return { start, end, leader: replica.paxos.leader, isPartial: !isCurrent }
+    })
+  }
+
+  async #growth({ known, waitMs }: RangeRequest, cancelled: AbortSignal | undefined): Promise<void> {
+    const waits = new AbortController()
+    // Without a reason, each abort would build an exception with a stack trace.
+    const endWaits = () => waits.abort(null)
+    setMaxListeners(0, waits.signal)
+    cancelled?.addEventListener('abort', endWaits)
+    const bounds = { recordsMax: 1, bytesMax: 1, waitMs, signal: waits.signal }
+    try {
+      await Promise.race(
+        known.map(([group, fromOffset]) => this.local(group)!.read({ ...bounds, fromOffset })),
+      )
+    } catch (error) {
+      // The replica was stopped or trimmed, which the reply shows.
+      if (!(error instanceof SynodError)) throw error
+    } finally {
+      endWaits()
+      cancelled?.removeEventListener('abort', endWaits)
+    }
+  }
+}

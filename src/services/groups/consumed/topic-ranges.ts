@@ -1,0 +1,158 @@
+import { Waiters } from '../../../base/time/waiters.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { PartitionPlacement, Topic } from '../../../base/topic.ts'
+import { sharedRun } from '../../../base/time/shared-run.ts'
+import type { LogRange } from '../machine/commands.ts'
+import type { RangeSources, ReplicaRange } from './range-sources.ts'
+
+const WATCH_MS = 10_000
+/** The pause after a watch request that ended early and without news. */
+const RETRY_MS = 200
+/** While workers are busy with a backlog, no watch runs. Other partitions are then checked this often. */
+const STALE_MS = 500
+
+type Placements = readonly PartitionPlacement[]
+
+/** Where the logs of one topic start and end, as far as this broker knows. An end is never beyond the true one. */
+export class TopicRanges {
+  readonly #topic: () => Topic | undefined
+  readonly #sources: RangeSources
+  readonly #clock: Clock
+  /** By partition. Undefined if no replica has replied. */
+  readonly #reported: (ReplicaRange | undefined)[] = []
+  readonly #listeners = new Set<() => void>()
+  readonly #watches = new Map<AbortController, Placements>()
+  readonly #pauses = new Waiters<void>()
+  #refreshedAtMs = -Infinity
+
+  constructor(topic: () => Topic | undefined, sources: RangeSources, clock: Clock) {
+    this.#topic = topic
+    this.#sources = sources
+    this.#clock = clock
+  }
+
+  /** For leases and trims, to which any committed part of a log is useful. Omits the partitions without a reachable replica. */
+  known(): LogRange[] {
+    return this.#placements.map((placement) => this.#rangeOf(placement)).filter((log) => log !== undefined)
+  }
+
+  /** For the lag, which needs the real end. Undefined unless a current replica is known to be reachable. */
+  of(partition: number): LogRange | undefined {
+    const placement = this.#placements[partition]
+    if (placement === undefined) return undefined
+    const reported = this.#reported[partition]
+    const isWhole = reported !== undefined && reported.isPartial !== true
+    return isWhole || this.#sources.local(placement.group)?.isCurrent ? this.#rangeOf(placement) : undefined
+  }
+
+  /** Asks the leaders, so that `known` includes the records that were acknowledged before the call. */
+  readonly refresh = sharedRun(async () => {
+    const asked = await this.#askAll(this.#placements, 'freshest')
+    // A broker without a replica learns the leader only from the first reply.
+    const misdirected = [...asked].flatMap(([broker, placements]) =>
+      placements.filter((placement) => this.#sourceOf(placement, 'freshest') !== broker),
+    )
+    await this.#askAll(misdirected, 'freshest')
+  })
+
+  /** Sends requests only for the partitions without a good local replica. */
+  async refreshIfStale(): Promise<void> {
+    if (this.#clock.nowMs() - this.#refreshedAtMs >= STALE_MS) await this.#askAll(this.#placements, 'nearest')
+  }
+
+  /** Calls the listener when a log may have grown. The listener must then call `watch` again, or `unwatch`. */
+  watch(listener: () => void): void {
+    this.#listeners.add(listener)
+    this.#startWatches()
+  }
+
+  unwatch(listener: () => void): void {
+    if (!this.#listeners.delete(listener) || this.#listeners.size > 0) return
+    for (const abort of this.#watches.keys()) abort.abort(null)
+    this.#watches.clear()
+  }
+
+  get #placements(): Placements {
+    return this.#topic()?.partitions ?? []
+  }
+
+  #rangeOf({ partition, group }: PartitionPlacement): LogRange | undefined {
+    const local = this.#sources.local(group)
+    const reported = this.#reported[partition]
+    if (local === undefined && reported === undefined) return undefined
+    const start = Math.max(local?.logStart ?? 0, reported?.start ?? 0)
+    return { partition, start, end: Math.max(start, local?.highWatermark ?? 0, reported?.end ?? 0) }
+  }
+
+  #sourceOf(placement: PartitionPlacement, choice: 'nearest' | 'freshest'): BrokerId | undefined {
+    return this.#sources[choice](placement, this.#reported[placement.partition]?.leader)
+  }
+
+  #bySource(placements: Placements, choice: 'nearest' | 'freshest') {
+    const bySource = new Map<BrokerId | undefined, PartitionPlacement[]>()
+    for (const placement of placements) {
+      const source = this.#sourceOf(placement, choice)
+      if (!bySource.has(source)) bySource.set(source, [])
+      bySource.get(source)!.push(placement)
+    }
+    return bySource
+  }
+
+  async #askAll(placements: Placements, choice: 'nearest' | 'freshest') {
+    this.#refreshedAtMs = this.#clock.nowMs()
+    const bySource = this.#bySource(placements, choice)
+    const grown = await Promise.all([...bySource].map(([broker, own]) => this.#ask(broker, own)))
+    if (grown.includes(true)) this.#notify()
+    return bySource
+  }
+
+  /** Resolves with true if a log has grown. With `watch`, the request waits for that. */
+  async #ask(
+    broker: BrokerId | undefined,
+    placements: Placements,
+    watch?: AbortController,
+  ): Promise<boolean> {
+    const endOf = (placement: PartitionPlacement) => this.#rangeOf(placement)?.end ?? -1
+    const known = placements.map((placement) => [placement.group, endOf(placement)] as const)
+    const request = { known, waitMs: watch === undefined ? 0 : WATCH_MS }
+    const replies = broker === undefined ? [] : await this.#sources.ask(broker, request, watch)
+    if (watch?.signal.aborted) return false
+    for (const [index, { partition }] of placements.entries()) {
+      const reply = replies[index] ?? undefined
+      const { start = 0, end = 0 } = this.#reported[partition] ?? {}
+      this.#reported[partition] = reply && {
+        start: Math.max(start, reply.start),
+        end: Math.max(end, reply.end),
+        leader: reply.leader,
+        isPartial: reply.isPartial,
+      }
+    }
+    return placements.some((placement, index) => endOf(placement) > known[index]![1])
+  }
+
+  #startWatches(): void {
+    let watchedCount = 0
+    for (const { length } of this.#watches.values()) watchedCount += length
+    if (watchedCount >= this.#placements.length) return
+    const watched = new Set([...this.#watches.values()].flat().map(({ partition }) => partition))
+    const missing = this.#placements.filter(({ partition }) => !watched.has(partition))
+    for (const [broker, placements] of this.#bySource(missing, 'nearest'))
+      void this.#watch(broker, placements)
+  }
+
+  /** Runs one request. The listeners start the next one if they still wait. */
+  async #watch(broker: BrokerId | undefined, placements: Placements): Promise<void> {
+    const abort = new AbortController()
+    this.#watches.set(abort, placements)
+    const retryAtMs = this.#clock.nowMs() + RETRY_MS
+    const hasGrown = await this.#ask(broker, placements, abort)
+    const pauseMs = hasGrown ? 0 : retryAtMs - this.#clock.nowMs()
+    if (pauseMs > 0) await this.#pauses.next(undefined, pauseMs, this.#clock, abort.signal)
+    if (this.#watches.delete(abort)) this.#notify()
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener()
+  }
+}

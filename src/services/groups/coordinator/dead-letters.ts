@@ -1,0 +1,110 @@
+import { createHash } from 'node:crypto'
+import { SynodError } from '../../../base/errors.ts'
+import { HEADERS_PER_RECORD_MAX } from '../../log/records/record-codec.ts'
+import { hashPartition } from '../../log/port/partitioner.ts'
+import type { ParkedRecord } from '../port/status.ts'
+import type { RecordHeader } from '../../log/port/record.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { parkedRecords } from '../machine/queries.ts'
+import type { Group } from '../machine/state.ts'
+import { hasCode } from './errors.ts'
+import type { Leadership } from './leadership.ts'
+
+/** Records that one group copies at a time. */
+const BATCH_RECORDS = 16
+const RETRY_MS_MIN = 1_000
+const RETRY_MS_MAX = 30_000
+const OWN_HEADER = /^synod-(from|attempts|reason)$/i
+
+/**
+ * Copies parked records to the dead-letter topic of their group, and then dismisses them. A successor may repeat a copy,
+ * so each has an idempotency key. A record that cannot be copied stays parked.
+ */
+export class DeadLetters {
+  readonly #leadership: Leadership
+  readonly #copying = new Set<Group>()
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership
+  }
+
+  start(): void {
+    const check = (group: Group) => {
+      if (hasDeadLetters(group) && !this.#copying.has(group)) void this.#drain(group, RETRY_MS_MIN)
+    }
+    this.#leadership.events.on('changed', check)
+    for (const group of this.#leadership.machine.groups()) check(group)
+  }
+
+  async #drain(group: Group, retryMs: number): Promise<void> {
+    const leadership = this.#leadership
+    this.#copying.add(group)
+    try {
+      while (hasDeadLetters(group)) await this.#moveBatch(group)
+      this.#copying.delete(group)
+    } catch (error) {
+      if (!(error instanceof SynodError)) throw error
+      if (retryMs === RETRY_MS_MIN && !leadership.signal.aborted) {
+        leadership.host.logger.warn(
+          { group: group.name, deadLetterTopic: group.config.deadLetterTopic, reason: error.message },
+          'Records cannot be copied to the dead-letter topic. They stay parked, and the broker keeps trying.',
+        )
+      }
+      leadership.alarm(() => void this.#drain(group, Math.min(2 * retryMs, RETRY_MS_MAX))).setIn(retryMs)
+    }
+  }
+
+  async #moveBatch(group: Group): Promise<void> {
+    const leadership = this.#leadership
+    const { topics, newId } = leadership.host
+    const name = group.config.deadLetterTopic!
+    const target = await topics.byName(name)
+    if (target === undefined) throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
+    const source = topics.byId(group.topicId)
+    if (source === undefined || source.partitions.length < group.partitions.length)
+      throw new SynodError('topic-not-found', 'This broker does not know all partitions of the group.')
+    const parked = parkedRecords(group, BATCH_RECORDS)
+    const moves = parked.map(async (record) => {
+      const { partition, offset } = record
+      try {
+        await this.#copy(group, record, source, target)
+        const runs = [[partition, offset, 1] as const]
+        await leadership.submit({ kind: 'act', group: group.id, request: newId(), action: 'dismiss', runs })
+      } catch (error) {
+        if (!hasCode(error, 'offset-trimmed')) throw error
+        const logs = [{ partition, start: error.facts['logStart'] as number }]
+        await leadership.submit({ kind: 'trim', group: group.id, logs })
+      }
+    })
+    await Promise.all(moves)
+  }
+
+  async #copy(group: Group, parked: ParkedRecord, source: Topic, target: Topic): Promise<void> {
+    const { host, shardId, signal } = this.#leadership
+    const { partition, offset, attempts, reason, parkedAtMs } = parked
+    const batch = await host.reader.batchAt(source, partition, offset)
+    const record = batch.records[offset - batch.baseOffset]!
+    const added: RecordHeader[] = [
+      ['synod-from', `${source.name}/${group.name}/${partition}@${offset}`],
+      ['synod-attempts', String(attempts)],
+    ]
+    if (reason !== undefined) added.push(['synod-reason', reason])
+    const kept = record.headers.filter(([name]) => !OWN_HEADER.test(name))
+    const headers = [...kept.slice(0, HEADERS_PER_RECORD_MAX - added.length), ...added]
+    // Clients cannot choose this key, because it contains spaces.
+    const key = `dead letter ${shardId} ${group.id} ${partition}@${offset} ${parkedAtMs}`
+    signal.throwIfAborted()
+    await host.log.append({
+      topic: target,
+      partition: hashPartition(target.config.partitioner, record.key ?? key, target.partitions.length),
+      records: [{ ...record, headers }],
+      idempotency: { kind: 'key', key, fingerprint: createHash('sha256').update(key).digest() },
+      expectedOffset: undefined,
+      acks: 'majority',
+    })
+  }
+}
+
+function hasDeadLetters(group: Group): boolean {
+  return group.parked > 0 && group.config.deadLetterTopic !== null && !group.isDeleted
+}

@@ -1,0 +1,210 @@
+import type { Timer } from '../../../base/time/clock.ts'
+import { GROUP_LIMITS, termsOf } from '../port/settings.ts'
+import type { TopicRanges } from '../consumed/topic-ranges.ts'
+import type { Group } from '../machine/state.ts'
+import type { Availability } from '../machine/views.ts'
+import { ignoreExpected } from './errors.ts'
+import { RETRY, type Granted, type LeaseRequest, type Outcome } from './fetch-protocol.ts'
+import type { Leadership } from './leadership.ts'
+import { usableLogs, withKeys } from './lease-logs.ts'
+import type { Alarm } from './shard-time.ts'
+import { recordTrims } from './topic-sync.ts'
+
+/** The pause before the next lease, if the keys of new records cannot be read. */
+const UNREADABLE_PAUSE_MS = 250
+/** A fetch looks this often for a free key among further records, and then lets the others take their turn. */
+const KEY_SEARCHES_MAX = 8
+/** The smallest share of a backlog that is too long to count. Smaller deliveries would only cost more entries. */
+const BACKLOG_SHARE_MIN = 100
+
+interface Waiter {
+  readonly timer: Timer
+  resolve(outcome: Outcome): void
+}
+
+/** A place in the queue. Repetitions of a request share it. */
+interface Place extends LeaseRequest {
+  readonly waiters: Set<Waiter>
+}
+
+/**
+ * Proposes the leases of one group, and keeps the fetches that wait for records in the order of their arrival. It
+ * proposes only as many leases as there are records for, so a new record wakes one worker.
+ */
+export class FetchQueue {
+  readonly ranges: TopicRanges
+  readonly #leadership: Leadership
+  readonly #group: Group
+  readonly #places = new Map<string, Place>()
+  /** Lease commands that are not applied yet, by request. */
+  readonly #leasing = new Map<string, Promise<Granted | undefined>>()
+  readonly #alarm: Alarm
+  /** The sum of the limits of those commands. */
+  #reserved = 0
+  #waiterCount = 0
+  #pausedUntilAt = 0
+  #isTrimming = false
+  #isWoken = false
+
+  constructor(leadership: Leadership, group: Group) {
+    this.ranges = leadership.host.ends.of(group.topicId)
+    this.#leadership = leadership
+    this.#group = group
+    this.#alarm = leadership.alarm(this.wake)
+  }
+
+  get waiterCount(): number {
+    return this.#waiterCount
+  }
+
+  availability(): Availability {
+    const { machine, time } = this.#leadership
+    return machine.availability(this.#group, this.ranges.known(), time.atMs())
+  }
+
+  /** Whether records remain after the leases that are already proposed. */
+  hasSpare({ records, deliveries } = this.availability()): boolean {
+    return deliveries > this.#leasing.size && (this.#group.mode === 'ordered' || records > this.#reserved)
+  }
+
+  empty(): Outcome {
+    return { kind: 'empty', why: this.availability().why ?? 'no-records' }
+  }
+
+  /** Proposes a lease now. Waiting repetitions of the request get it too. Errors: those of `Leadership.submit`. */
+  lease(wanted: LeaseRequest): Promise<Granted | undefined> {
+    const { request, limit } = wanted
+    let leasing = this.#leasing.get(request)
+    if (leasing !== undefined) return leasing
+    leasing = this.#propose(wanted).finally(() => {
+      this.#leasing.delete(request)
+      this.#reserved -= limit
+      this.wake()
+    })
+    this.#leasing.set(request, leasing)
+    this.#reserved += limit
+    return leasing
+  }
+
+  /** Calls `resolve` once, unless the returned function withdraws the fetch first. */
+  wait({ request, worker, limit }: LeaseRequest, waitMs: number, resolve: Waiter['resolve']): () => void {
+    const place = this.#places.get(request) ?? { request, worker, limit, waiters: new Set() }
+    const timeOut = async () => {
+      await this.#leasing.get(request)?.catch(ignoreExpected)
+      if (this.#remove(place, waiter)) resolve(this.empty())
+    }
+    const waiter = { resolve, timer: this.#leadership.clock.later(() => void timeOut(), waitMs) }
+    this.#places.set(request, place)
+    place.waiters.add(waiter)
+    this.#waiterCount++
+    this.wake()
+    return () => this.#remove(place, waiter)
+  }
+
+  /** Ends all attempts of a request, and releases the records that were leased for it. */
+  async release(request: string): Promise<void> {
+    this.#resolve(request, RETRY)
+    await this.#leasing.get(request)?.catch(ignoreExpected)
+    const delivery = this.#group.deliveries.get(request)
+    if (delivery === undefined) return
+    const { group, id, runs } = delivery
+    const rest = { as: 'released' } as const
+    await this.#leadership.submit({ kind: 'settle', group: group.id, delivery: id, runs, rest })
+  }
+
+  /** Trimmed records must leave the group before a lease could hand them out again. */
+  recordTrims(): void {
+    const trimming = this.#isTrimming
+      ? undefined
+      : recordTrims(this.#leadership, this.#group, this.ranges.known())
+    if (trimming === undefined) return
+    this.#isTrimming = true
+    void trimming.catch(ignoreExpected).then(() => (this.#isTrimming = false))
+  }
+
+  /** Serves the waiting fetches after the current turn, once for all its changes. */
+  readonly wake = (): void => {
+    if (this.#isWoken || this.#waiterCount === 0) return
+    this.#isWoken = true
+    this.#leadership.clock.soon(() => {
+      this.#isWoken = false
+      if (this.#group.isDeleted) for (const request of this.#places.keys()) this.#resolve(request, RETRY)
+      if (this.#waiterCount > 0) this.#serve()
+    })
+  }
+
+  #serve(): void {
+    const at = this.#leadership.time.atMs()
+    const available = this.availability()
+    if (available.records > 0 && at < this.#pausedUntilAt) return this.#alarm.setIn(this.#pausedUntilAt - at)
+    this.recordTrims()
+    const share = this.#share(available)
+    let needsRecords = false
+    for (const place of this.#places.values()) {
+      if (this.#leasing.has(place.request)) continue
+      needsRecords = !this.hasSpare(available)
+      if (needsRecords) break
+      const { request, worker, limit } = place
+      this.lease({ request, worker, limit: Math.min(limit, share) }).catch((error: unknown) => {
+        ignoreExpected(error)
+        this.#resolve(request, RETRY)
+      })
+    }
+    if (available.why === 'paused' || available.why === 'owned-by-members') this.ranges.unwatch(this.wake)
+    else if (needsRecords) this.ranges.watch(this.wake)
+    if (available.retryAt === undefined) this.#alarm.clear()
+    else this.#alarm.setIn(available.retryAt - at)
+  }
+
+  /** Spreads a burst over the waiting workers. Otherwise the first could take it all, while the others stay idle. */
+  #share({ records }: Availability): number {
+    if (this.#group.mode === 'ordered') return Infinity
+    const share = Math.ceil((records - this.#reserved) / Math.max(1, this.#places.size - this.#leasing.size))
+    return Math.max(share, records < GROUP_LIMITS.recordsPerDelivery ? 1 : BACKLOG_SHARE_MIN)
+  }
+
+  async #propose({ request, worker, limit }: LeaseRequest): Promise<Granted | undefined> {
+    const leadership = this.#leadership
+    const group = this.#group
+    const isKeyed = group.config.order === 'key'
+    for (let search = 1, keyCount = this.#reserved + 2 * limit; ; search++, keyCount *= 8) {
+      const before = isKeyed ? this.#positionSum() : 0
+      const demand = { leases: this.#leasing.size, records: this.#reserved + limit }
+      const usable = usableLogs(leadership, group, this.ranges.known(), demand)
+      const logs = isKeyed ? await withKeys(leadership, group, usable, keyCount) : usable
+      if (logs.length === 0 && usable.length > 0)
+        this.#pausedUntilAt = leadership.time.atMs() + UNREADABLE_PAUSE_MS
+      const toClockMs = leadership.time.toClockMs()
+      const result = await leadership.submit({ kind: 'lease', group: group.id, request, worker, limit, logs })
+      if (!('why' in result)) {
+        const endsMs = result.expiresAt + toClockMs
+        const granted: Granted = { kind: 'granted', endsMs, terms: termsOf(group.config), ...result }
+        this.#resolve(request, granted)
+        return granted
+      }
+      // If the lease has skipped records of busy keys, later records may have other keys.
+      const hasSkipped = isKeyed && this.#positionSum() > before
+      if (!hasSkipped || search === KEY_SEARCHES_MAX || this.availability().records === 0) return undefined
+    }
+  }
+
+  #positionSum(): number {
+    return this.#group.partitions.reduce((sum, { next }) => sum + next, 0)
+  }
+
+  #resolve(request: string, outcome: Outcome): void {
+    const place = this.#places.get(request)
+    for (const waiter of place?.waiters ?? []) if (this.#remove(place!, waiter)) waiter.resolve(outcome)
+  }
+
+  #remove(place: Place, waiter: Waiter): boolean {
+    if (!place.waiters.delete(waiter)) return false
+    waiter.timer.cancel()
+    if (place.waiters.size === 0) this.#places.delete(place.request)
+    if (--this.#waiterCount === 0) {
+      this.ranges.unwatch(this.wake)
+      this.#alarm.clear()
+    }
+    return true
+  }
+}

@@ -1,0 +1,146 @@
+import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
+import type { Settled } from '../port/groups.ts'
+import { groupDifferences, termsOf } from '../port/settings.ts'
+import type { SettleCommand } from '../machine/commands.ts'
+import type { Group } from '../machine/state.ts'
+import { groupNotFound, hasCode, overloaded } from './errors.ts'
+import {
+  RETRY,
+  shifted,
+  type Cancellation,
+  type CollectCall,
+  type CollectReply,
+  type FetchCall,
+  type FetchReply,
+} from './fetch-protocol.ts'
+import { FetchQueue } from './fetch-queue.ts'
+import type { GroupKey, Leadership } from './leadership.ts'
+import { Mailbox } from './mailbox.ts'
+
+export const WAITING_PER_GROUP_MAX = 10_000
+
+/** Serves the fetches and settlements of one shard. A fetch that must wait gets its outcome through a mailbox. */
+export class Fetches {
+  readonly #leadership: Leadership
+  readonly #queues = new WeakMap<Group, FetchQueue>()
+  /** By inbox. */
+  readonly #mailboxes = new Map<string, Mailbox>()
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership
+    leadership.events.on('changed', (group) => this.#queues.get(group)?.wake())
+    leadership.signal.addEventListener('abort', () => this.#mailboxes.forEach((mailbox) => mailbox.close()))
+  }
+
+  get waitingCount(): number {
+    const groups = this.#leadership.machine.groups()
+    return groups.reduce((sum, group) => sum + this.waitingIn(group), 0)
+  }
+
+  waitingIn(group: Group): number {
+    return this.#queues.get(group)?.waiterCount ?? 0
+  }
+
+  /** `leaseMs` counts from the arrival of the call. */
+  async settle(key: GroupKey, command: SettleCommand): Promise<Settled> {
+    const at = this.#leadership.time.atMs()
+    const { config } = await this.#reach(key, [command])
+    const { settled, lost, expiresAt } = await this.#leadership.submit(command)
+    return {
+      settled,
+      lost,
+      leaseMs: expiresAt && expiresAt - at,
+      ...(command.extend === true && { terms: termsOf(config) }),
+    }
+  }
+
+  async fetch(call: FetchCall): Promise<FetchReply> {
+    const leadership = this.#leadership
+    const arrivedAtMs = leadership.clock.nowMs()
+    const group = await this.#reach(call.key, call.settle)
+    if (call.mode !== undefined && call.mode !== group.mode) {
+      await leadership.confirm()
+      throw groupConfigDiffers(group.name, groupDifferences({ mode: call.mode }, group))
+    }
+    const settling = Promise.all(call.settle.map((command) => leadership.submit(command)))
+    const leasing = this.#leaseOrWait(group, call, settling).catch((error: unknown) => {
+      // An error would hide that the settlements have taken effect.
+      if (call.settle.length === 0 || !(error instanceof SynodError)) throw error
+      return RETRY
+    })
+    const [results, outcome] = await Promise.all([settling, leasing])
+    return {
+      group: { id: group.id, mode: group.mode, leaseMs: group.config.leaseMs },
+      lost: results.flatMap(({ lost }) => lost),
+      outcome: shifted(outcome, -arrivedAtMs),
+    }
+  }
+
+  async collect(call: CollectCall, signal: AbortSignal | undefined): Promise<CollectReply> {
+    const mailbox = this.#mailboxes.get(call.inbox)
+    return mailbox?.id === call.mailbox ? mailbox.collect(call.received, signal) : null
+  }
+
+  async cancel({ inbox, ticket, topicId, name, request, release }: Cancellation): Promise<void> {
+    this.#mailboxes.get(inbox)?.cancel(ticket)
+    const group = this.#leadership.machine.find(topicId, name)
+    if (group !== undefined && release) await this.#queueOf(group).release(request)
+  }
+
+  async #leaseOrWait(
+    group: Group,
+    call: FetchCall,
+    settling: Promise<unknown>,
+  ): Promise<FetchReply['outcome']> {
+    const queue = this.#queueOf(group)
+    const isSettling = call.settle.length > 0
+    const mayWait = call.waitMs > 0
+    queue.recordTrims()
+    void queue.ranges.refreshIfStale()
+    // The settlements need an entry anyway, so the lease joins them even if it may find nothing.
+    let granted = isSettling && queue.waiterCount === 0 ? await queue.lease(call) : undefined
+    if (granted !== undefined) return granted
+    await settling
+    // A client that has just produced expects its records, but this broker's replicas may not have them yet.
+    const isFirst = () => !mayWait || queue.waiterCount === 0
+    if (isFirst() && !(isSettling && mayWait) && queue.availability().records < call.limit) {
+      await queue.ranges.refresh()
+      queue.recordTrims()
+    }
+    const hasRecords = isFirst() && (mayWait ? queue.hasSpare() : queue.availability().records > 0)
+    if (hasRecords || group.deliveries.has(call.request)) granted = await queue.lease(call)
+    return granted ?? (mayWait ? { kind: 'waiting', mailbox: this.#enqueue(queue, call).id } : queue.empty())
+  }
+
+  #enqueue(queue: FetchQueue, call: FetchCall): Mailbox {
+    const { inbox, ticket } = call
+    this.#leadership.signal.throwIfAborted()
+    const mailbox =
+      this.#mailboxes.get(inbox) ?? new Mailbox(this.#leadership, () => this.#mailboxes.delete(inbox))
+    this.#mailboxes.set(inbox, mailbox)
+    if (mailbox.has(ticket)) return mailbox
+    if (queue.waiterCount >= WAITING_PER_GROUP_MAX)
+      throw overloaded(`${WAITING_PER_GROUP_MAX} fetches are already waiting for group '${call.key.name}'.`)
+    mailbox.expect(
+      ticket,
+      queue.wait(call, call.waitMs, (outcome) => mailbox.put(ticket, outcome)),
+    )
+    return mailbox
+  }
+
+  async #reach(key: GroupKey, settle: readonly SettleCommand[]): Promise<Group> {
+    const { group } = await this.#leadership.reach(key).catch((error: unknown) => {
+      throw settle.length > 0 && hasCode(error, 'group-not-found') ? groupNotFound(key, true) : error
+    })
+    if (settle.every((command) => command.group === group.id)) return group
+    await this.#leadership.confirm()
+    const detail = `The delivery belongs to an earlier group named '${key.name}', which was deleted.`
+    throw new SynodError('invalid-delivery', detail)
+  }
+
+  #queueOf(group: Group): FetchQueue {
+    let queue = this.#queues.get(group)
+    if (queue === undefined) this.#queues.set(group, (queue = new FetchQueue(this.#leadership, group)))
+    return queue
+  }
+}

@@ -1,0 +1,116 @@
+import { Ticker } from '../../../base/time/ticker.ts'
+import { LAG_HISTORY, type GroupRates, type LagSample } from '../port/status.ts'
+import { partitionView } from '../machine/queries.ts'
+import type { Group } from '../machine/state.ts'
+import type { Leadership } from './leadership.ts'
+
+const { intervalMs, windowMs, groupsPerShard } = LAG_HISTORY
+/** Rates are averages over this many intervals. */
+const RATE_INTERVALS = 6
+
+interface Sample extends LagSample {
+  /** Running totals. Unlike the lag, they do not jump with a seek. */
+  readonly appended: number
+  readonly done: number
+  readonly failed: number
+}
+
+interface History {
+  readonly samples: Sample[]
+  /** The totals when the sampling began. */
+  readonly origin: Pick<Sample, 'done' | 'failed'>
+  /** When the group or its topic last changed, or a caller asked for the samples. */
+  activeAtMs: number
+}
+
+/** Samples the lag of a shard's active groups. Idle groups cost nothing, and without active ones there is no timer. */
+export class LagSamples {
+  readonly #leadership: Leadership
+  /** The group that callers have not asked about for the longest time comes first. */
+  readonly #histories = new Map<Group, History>()
+  readonly #ticker: Ticker
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership
+    this.#ticker = new Ticker(leadership.clock, intervalMs, () => this.#sampleAll())
+    leadership.signal.addEventListener('abort', () => this.#ticker.stop())
+    leadership.events.on('changed', (group) => {
+      if (group.isDeleted) this.#histories.delete(group)
+      else if (this.#histories.size < groupsPerShard || this.#histories.has(group)) this.#activate(group)
+    })
+  }
+
+  /** Oldest first. The group is sampled from now on, if necessary in place of another one. */
+  of(group: Group): LagSample[] {
+    const history = this.#activate(group)
+    this.#histories.delete(group)
+    this.#histories.set(group, history)
+    if (this.#histories.size > groupsPerShard) this.#histories.delete(this.#histories.keys().next().value!)
+    return history.samples.map(({ atMs, lag, members }) => ({ atMs, lag, members }))
+  }
+
+  /** Undefined until the group has two samples. */
+  rates(group: Group): GroupRates | undefined {
+    const recent = this.#histories.get(group)?.samples.slice(-RATE_INTERVALS - 1) ?? []
+    const [first, last] = [recent[0], recent.at(-1)]
+    if (first === undefined || last === undefined || last.atMs <= first.atMs) return undefined
+    const perSecond = (total: 'appended' | 'done') =>
+      Math.max(0, Math.round(((last[total] - first[total]) * 100_000) / (last.atMs - first.atMs)) / 100)
+    return { appended: perSecond('appended'), done: perSecond('done') }
+  }
+
+  /** The attempts that ended in the window of the rates, or since then. */
+  lately(group: Group): { done: number; failed: number } {
+    const history = this.#histories.get(group)
+    const first = history && (history.samples.at(-RATE_INTERVALS - 1) ?? history.origin)
+    const { done, failed } = attemptsOf(group)
+    return { done: done - (first?.done ?? done), failed: failed - (first?.failed ?? failed) }
+  }
+
+  #activate(group: Group): History {
+    let history = this.#histories.get(group)
+    if (history === undefined) {
+      if (this.#histories.size === 0) this.#ticker.start((this.#ticker.intervalMs = intervalMs))
+      this.#histories.set(group, (history = { samples: [], origin: attemptsOf(group), activeAtMs: 0 }))
+    }
+    history.activeAtMs = this.#leadership.clock.nowMs()
+    return history
+  }
+
+  async #sampleAll(): Promise<void> {
+    const { host, clock } = this.#leadership
+    const topicIds = new Set(Array.from(this.#histories.keys(), ({ topicId }) => topicId))
+    await Promise.all(Array.from(topicIds, (id) => host.ends.of(id).refreshIfStale()))
+    for (const [group, history] of this.#histories) {
+      const { samples } = history
+      const sample = this.#sample(group)
+      if (sample !== undefined) {
+        // A group whose workers have died no longer changes, but its lag still grows.
+        if (sample.lag !== samples.at(-1)?.lag) history.activeAtMs = clock.nowMs()
+        if (samples.push(sample) > windowMs / intervalMs + 1) samples.shift()
+      }
+      if (clock.nowMs() - history.activeAtMs >= (host.idleMs ?? windowMs)) this.#histories.delete(group)
+    }
+    if (this.#histories.size === 0) this.#ticker.intervalMs = Infinity
+  }
+
+  /** Undefined if the end of a partition is unknown, because the sum would then show a false drop. */
+  #sample(group: Group): Sample | undefined {
+    const { host, machine } = this.#leadership
+    const ranges = host.ends.of(group.topicId)
+    const logs = ranges.known().filter(({ partition }) => ranges.of(partition) !== undefined)
+    if (logs.length !== host.topics.byId(group.topicId)?.partitions.length) return undefined
+    let [lag, appended] = [0, 0]
+    for (const log of logs) {
+      lag += partitionView(group, log.partition, log, machine.now).lag ?? 0
+      appended += log.end
+    }
+    const atMs = Math.round(host.wallMs())
+    return { atMs, lag, members: group.members.size, appended, ...attemptsOf(group) }
+  }
+}
+
+/** An expiry is left out, because it is no sign of a worker. */
+function attemptsOf({ counters: { done, failed } }: Group) {
+  return { done, failed }
+}

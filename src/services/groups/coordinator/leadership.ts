@@ -1,0 +1,131 @@
+import { EventEmitter, setMaxListeners } from 'node:events'
+import { SynodError } from '../../../base/errors.ts'
+import type { Logger } from '../../../base/observability/logger.ts'
+import { notLeader } from '../../../replication/errors.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import { sharedRun } from '../../../base/time/shared-run.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import type { Log } from '../../log/port/log.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { ConsumedTopics, TopicKey } from '../consumed/consumed-topics.ts'
+import type { LogEnds } from '../consumed/log-ends.ts'
+import type { RecordReader } from '../consumed/record-reader.ts'
+import { isRefusal, type Command, type Results } from '../machine/commands.ts'
+import { encodeCommands } from '../machine/entry-codec.ts'
+import type { AppliedEntry, ShardMachine } from '../machine/shard-machine.ts'
+import type { Group } from '../machine/state.ts'
+import { groupNotFound } from './errors.ts'
+import { ShardTime, type Alarm } from './shard-time.ts'
+import type { Shard } from './shard.ts'
+
+export const COMMAND_TIMEOUT_MS = 5_000
+
+/** What all coordinators of a broker share. */
+export interface CoordinatorHost {
+  readonly self: BrokerId
+  readonly clock: Clock
+  /** The cluster's time, in epoch milliseconds. */
+  readonly wallMs: () => number
+  readonly newId: () => string
+  readonly logger: Logger
+  readonly log: Log
+  readonly topics: ConsumedTopics
+  readonly ends: LogEnds
+  readonly reader: RecordReader
+  /** Tests let groups become idle after this time, instead of 15 minutes. */
+  readonly idleMs: number | undefined
+}
+
+/** A `GroupRef` as it travels between brokers. */
+export interface GroupKey extends TopicKey {
+  readonly name: string
+  readonly id?: number | undefined
+}
+
+/**
+ * One period in which this broker leads a shard: its state, its time, and the way into its log. It begins after a read
+ * barrier, so the machine has applied all entries of earlier leaders.
+ */
+export class Leadership {
+  readonly host: CoordinatorHost
+  readonly clock: Clock
+  readonly shardId: GroupId
+  readonly machine: ShardMachine
+  readonly time: ShardTime
+  /** Listeners run inside the replica's turn. `changed` also reports deleted groups. */
+  readonly events = new EventEmitter<{ applied: [entry: AppliedEntry]; changed: [group: Group] }>()
+  readonly #shard: Shard
+  readonly #ended = new AbortController()
+  /** Aborted with a 'no-leader' error when the leadership ends. */
+  readonly signal = this.#ended.signal
+
+  constructor(shard: Shard, host: CoordinatorHost) {
+    this.#shard = shard
+    this.host = host
+    this.clock = host.clock
+    this.shardId = shard.replica.group
+    this.machine = shard.machine
+    this.time = new ShardTime(host.clock, shard.machine)
+    setMaxListeners(0, this.signal)
+    shard.leadership = {
+      atMs: () => this.time.atMs(),
+      applied: (entry) => {
+        this.events.emit('applied', entry)
+        for (const group of entry.changed) this.events.emit('changed', group)
+      },
+    }
+  }
+
+  alarm(run: () => void): Alarm {
+    return this.time.alarm(run)
+  }
+
+  /** Commands enter the log in the order of the calls. Errors: the machine's refusal, and those of `Replica.propose`. */
+  async submit<Own extends Command>(command: Own): Promise<Results[Own['kind']]> {
+    this.signal.throwIfAborted()
+    const applied = await this.#shard.propose(encodeCommands([command]), COMMAND_TIMEOUT_MS)
+    const result = applied.result.results[0]!
+    if (!isRefusal(result)) return result as Results[Own['kind']]
+    const facts = result.error === 'group-not-found' ? { deleted: true } : (result.facts ?? {})
+    throw new SynodError(result.error, result.detail, { facts, hint: result.hint })
+  }
+
+  /** Resolves once a quorum has confirmed this leader, so that the machine is not stale. Error: 'no-leader'. */
+  readonly confirm = sharedRun(async () => {
+    await this.#shard.replica.readBarrier()
+    this.signal.throwIfAborted()
+  })
+
+  /** Like `confirm`, but also waits until the entries that were already stamped are applied. */
+  readonly flush = sharedRun(async () => {
+    await this.confirm()
+    if (this.#shard.replica.paxos.lastSlot > this.appliedSlot) await this.submit({ kind: 'tick' })
+  })
+
+  get appliedSlot(): number {
+    return this.#shard.replica.appliedSlot
+  }
+
+  find({ topicId, name, id }: GroupKey): Group | undefined {
+    const group = this.machine.find(topicId, name)
+    return id === undefined || group?.id === id ? group : undefined
+  }
+
+  /** Finds a group and its topic, which then have the same partitions. Errors: 'group-not-found', 'topic-deleted'. */
+  async reach(key: GroupKey): Promise<{ readonly group: Group; readonly topic: Topic }> {
+    if (this.find(key) === undefined) await this.confirm()
+    const group = this.find(key)
+    const known = Math.max(key.partitions, group?.partitions.length ?? 0)
+    const topic = await this.host.topics.current({ ...key, partitions: known })
+    if (group === undefined) throw groupNotFound(key, key.id !== undefined)
+    const partitions = topic.partitions.length
+    if (partitions > group.partitions.length) await this.submit({ kind: 'grow', group: group.id, partitions })
+    return { group, topic }
+  }
+
+  end(): void {
+    this.#shard.leadership = undefined
+    this.time.stop()
+    this.#ended.abort(notLeader(undefined))
+  }
+}

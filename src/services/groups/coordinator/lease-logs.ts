@@ -1,0 +1,83 @@
+// Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
+import { crc32 } from 'node:zlib'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { CommittedBatch } from '../../log/port/record.ts'
+import { endOf } from '../consumed/record-reader.ts'
+import type { LogRange } from '../machine/commands.ts'
+import { inTurn, unreadCount } from '../machine/policy.ts'
+import type { Group } from '../machine/state.ts'
+import { ignoreExpected } from './errors.ts'
+import type { Leadership } from './leadership.ts'
+
+/** The size of the records that one lease reads for their keys. */
+const HASHED_BYTES_MAX = 4 * 1024 * 1024
+
+const hashesByBatch = new WeakMap<CommittedBatch, readonly (number | null)[]>()
+
+/** The next partitions in turn that have new records. `demand` includes the leases that will be applied first. */
+export function usableLogs(
+  { machine, time }: Leadership,
+  group: Group,
+  known: readonly LogRange[],
+  demand: { readonly leases: number; readonly records: number },
+): readonly LogRange[] {
+  const countMax = GROUP_LIMITS.runsPerDelivery + demand.leases
+  let logs = known.filter(
+    (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
+  )
+  // A short list keeps the leased partitions, because a settlement in the same entry may free one.
+  if (group.mode === 'ordered' && logs.length > countMax) {
+    const at = time.atMs()
+    logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
+  }
+  logs = inTurn(group, logs)
+  // A full partition comes last. It stays, because a settlement in the same entry may make room.
+  const isFull = ({ partition }: LogRange) => Number(!machine.hasRoom(group, partition))
+  if (group.mode === 'queue' && logs.length > 1 && logs.some(isFull))
+    logs.sort((a, b) => isFull(a) - isFull(b))
+  logs = logs.slice(0, countMax)
+  if (group.mode === 'ordered' || group.config.order === 'key') return logs
+  let missing = demand.records
+  const last = logs.findIndex((log) => (missing -= unreadCount(group, log)) <= 0)
+  return last < 0 ? logs : logs.slice(0, last + 1)
+}
+
+/** Adds the key hashes of up to `count` new records. It omits partitions that are not needed or cannot be read. */
+export async function withKeys(
+  { host }: Leadership,
+  group: Group,
+  logs: readonly LogRange[],
+  count: number,
+): Promise<LogRange[]> {
+  const topic = host.topics.byId(group.topicId)
+  const keyed: LogRange[] = []
+  if (topic === undefined) return keyed
+  count = Math.min(count, GROUP_LIMITS.recordsPerDelivery)
+  let bytes = 0
+  for (const log of logs) {
+    const from = Math.max(log.start, group.partitions[log.partition]?.next ?? 0)
+    const end = Math.min(log.end, from + count)
+    const hashes: (number | null)[] = []
+    for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
+      const batch = await host.reader.batchAt(topic, log.partition, offset).catch(ignoreExpected)
+      if (batch === undefined) break
+      hashes.push(...keyHashes(batch).slice(offset - batch.baseOffset, end - batch.baseOffset))
+      offset = endOf(batch)
+      bytes += batch.byteLength
+    }
+    count -= hashes.length
+    if (hashes.length > 0) keyed.push({ ...log, keys: { from, hashes } })
+  }
+  return keyed
+}
+
+/** Null for a record without a key. Each key with a backlog searches the same batches, so they are hashed once. */
+export function keyHashes(batch: CommittedBatch): readonly (number | null)[] {
+  let hashes = hashesByBatch.get(batch)
+  if (hashes === undefined)
+    hashesByBatch.set(
+      batch,
+      (hashes = batch.records.map(({ key }) => (key === undefined ? null : crc32(key)))),
+    )
+  return hashes
+}

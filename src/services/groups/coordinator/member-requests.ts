@@ -1,0 +1,132 @@
+import { groupConfigDiffers, SynodError } from '../../../base/errors.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
+import type { MemberCommit } from '../port/groups.ts'
+import { groupDifferences, termsOf } from '../port/settings.ts'
+import type { MemberInstance } from '../machine/commands.ts'
+import { hasCode } from './errors.ts'
+import type { GroupKey, Leadership } from './leadership.ts'
+import { MemberLeases } from './member-leases.ts'
+import {
+  digestOf,
+  type Heartbeat,
+  type Joined,
+  type MemberBeat,
+  type MemberId,
+  type MemberReply,
+} from './member-messages.ts'
+
+/** A removed member that is still connected has this long to stop before its partitions move. */
+const REMOVAL_GRACE_MS = 2_000
+
+/** Serves the requests about members at the coordinator. */
+export class MemberRequests {
+  readonly leases: MemberLeases
+  readonly #leadership: Leadership
+  readonly #id: string
+  /** The members of each broker's waiting heartbeat, by group. */
+  readonly #watched = new Map<number, Map<number, MemberBeat[]>>()
+  /** By broker. */
+  readonly #heartbeats = new Waiters<number>()
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership
+    this.#id = leadership.host.newId()
+    this.leases = new MemberLeases(leadership, (group) => {
+      for (const [broker, groups] of this.#watched)
+        if (this.#hasNews(groups.get(group) ?? [])) this.#heartbeats.wake(broker)
+    })
+  }
+
+  async join(key: GroupKey, member: MemberInstance, isResumed: boolean): Promise<Joined> {
+    const { group } = await this.#leadership.reach(key)
+    if (group.mode !== 'ordered')
+      throw groupConfigDiffers(group.name, groupDifferences({ mode: 'ordered' }, group))
+    const id = { ...member, group: group.id }
+    try {
+      await this.#leadership.submit({ kind: 'join', ...id, isResumed })
+    } catch (error) {
+      // Another join got between two attempts of this one. The state says whether that is final.
+      if (!hasCode(error, 'member-fenced')) throw error
+    }
+    this.leases.hear([{ ...id, client: 'new', leased: 0 }])
+    return {
+      ...(await this.#reply([id], 0)),
+      group: group.id,
+      paused: group.paused,
+      ...termsOf(group.config),
+    }
+  }
+
+  /** Renews the leases. It replies when a member has news, after `waitMs`, or when the broker sends its next heartbeat. */
+  async heartbeat({ broker, coordinator, members, waitMs }: Heartbeat): Promise<MemberReply> {
+    const { clock, signal } = this.#leadership
+    const arrivedMs = clock.nowMs()
+    this.leases.hear(members)
+    this.#heartbeats.wake(broker)
+    if (coordinator === this.#id && !this.#hasNews(members)) {
+      const groups = new Map<number, MemberBeat[]>(members.map(({ group }) => [group, []]))
+      for (const beat of members) groups.get(beat.group)!.push(beat)
+      this.#watched.set(broker, groups)
+      await this.#heartbeats.next(broker, waitMs, clock, signal)
+      if (this.#watched.get(broker) === groups) this.#watched.delete(broker)
+    }
+    return this.#reply(members, clock.nowMs() - arrivedMs)
+  }
+
+  /** Returns the partitions whose fence was stale. Errors: 'offset-out-of-range', 'partition-not-found'. */
+  async commit(key: GroupKey, member: string, commit: MemberCommit): Promise<readonly number[]> {
+    const leadership = this.#leadership
+    const { group, topic } = await leadership.reach(key)
+    const { positions = [], failed = [] } = commit
+    await leadership.host.ends.check(topic, [
+      ...positions.map(({ partition, nextOffset, logStart = 0 }) => ({
+        partition,
+        nextOffset: Math.max(nextOffset, logStart),
+      })),
+      ...failed.map(({ partition, offset }) => ({ partition, nextOffset: offset + 1 })),
+    ])
+    const command = { kind: 'commit', group: group.id, member } as const
+    const { fenced } = await leadership.submit({ ...commit, ...command })
+    // The machine ignores the failure of a committed record, but the client has stopped and waits for a new fence.
+    const release = failed.filter(({ partition, fence }) => group.partitions[partition]?.fence === fence)
+    if (release.length > 0) await leadership.submit({ ...command, release })
+    return fenced
+  }
+
+  async leave({ group, ...member }: MemberId, why: 'left' | 'draining'): Promise<void> {
+    await this.#leadership.submit({ kind: 'leave', group, members: [member], why })
+  }
+
+  /** An administrator removes a member in order not to wait for its lease. Error: 'not-found'. */
+  async remove(key: GroupKey, member: string): Promise<void> {
+    const leadership = this.#leadership
+    await leadership.confirm()
+    const { group } = await leadership.reach(key)
+    const instance = group.members.get(member)?.instance
+    if (instance === undefined)
+      throw new SynodError('not-found', `Group '${group.name}' has no member '${member}'.`, {
+        hint: `GET /v1/topics/${key.topic}/groups/${group.name} lists the members.`,
+      })
+    const silentMs = Math.max(this.leases.heardMs(group.id, member), group.config.leaseMs - REMOVAL_GRACE_MS)
+    await leadership.submit({
+      kind: 'leave',
+      group: group.id,
+      members: [{ member, instance }],
+      why: 'removed',
+      silentMs,
+    })
+  }
+
+  #hasNews(beats: readonly MemberBeat[]): boolean {
+    return beats.some((beat) => digestOf(this.leases.stateOf(beat)) !== beat.seen)
+  }
+
+  /** A deadline counts from when its entry was proposed. A reply that ignored such an entry could promise too much. */
+  async #reply(members: readonly MemberId[], heldMs: number): Promise<MemberReply> {
+    const leadership = this.#leadership
+    await leadership.flush()
+    leadership.signal.throwIfAborted()
+    const states = members.map((id) => this.leases.stateOf(id))
+    return { coordinator: this.#id, slot: leadership.appliedSlot, heldMs, states }
+  }
+}

@@ -1,0 +1,159 @@
+// Lists the unfinished records of a group, sums them up by error, and acts on those that an operator selects.
+import type { RecordQuery, RecordSelection } from '../port/groups.ts'
+import type {
+  ErrorCount,
+  ErrorSummary,
+  RecordId,
+  RecordPage,
+  RecordPlace,
+  UnfinishedRecord,
+} from '../port/status.ts'
+import type { ActCommand } from '../machine/commands.ts'
+import type { OpenRecord } from '../machine/open-records.ts'
+import { visitRecords, type Moment } from '../machine/record-views.ts'
+import { toRuns } from '../machine/runs.ts'
+import type { Group } from '../machine/state.ts'
+import type { GroupKey, Leadership } from './leadership.ts'
+import { recordTrims } from './topic-sync.ts'
+
+const ERRORS_MAX = 50
+/** A stored reason is cut after a number of bytes, so its end depends on the length of its ids. */
+const PATTERN_CHARS_MAX = 120
+const NO_REASON = '(no reason)'
+/** Deriving this many patterns takes a few milliseconds. */
+const PATTERNS_PER_TURN = 1_000
+
+const STATUS =
+  /\b(?:(?:status|code|http|smtp)[ :=]{1,3}\d{1,3}|(?:said|returned|responded with) [45]\d\d)\b(?![.@-]\w)/iu
+const WORD = /[\p{L}\p{N}_@+-]+(?:\.[\p{L}\p{N}_@+-]+)*/u
+const STATUS_OR_WORD = new RegExp(`(${STATUS.source})|${WORD.source}`, 'giu')
+/** A number or a word with one, an address, a hash, or an id like `cus_NffrFeUfNVxHib`. */
+const ID = /\d|.@.|^[a-f]{8,}$|^[a-z]{2,5}_(?=.*[a-z])(?=.*[A-Z])[A-Za-z]{8,}$/
+
+const patterns = new WeakMap<OpenRecord, string>()
+
+/** Replaces ids and numbers with `*`, so that like errors are equal. A status code stays, because it names the error. */
+export function errorPattern(reason = ''): string {
+  const pattern = reason
+    .replaceAll(STATUS_OR_WORD, (word, status?: string) =>
+      status === undefined && ID.test(word) ? '*' : word,
+    )
+    .replaceAll(/\*(?:[:,/ ]{0,2}\*)+/g, '*')
+    .replaceAll(/\s+/g, ' ')
+    .trim()
+  if (pattern.length <= PATTERN_CHARS_MAX) return pattern || NO_REASON
+  return `${pattern.slice(0, PATTERN_CHARS_MAX).replace(/[\ud800-\udbff]$/, '')}…`
+}
+
+export function momentOf({ host, time }: Leadership, group: Group): Moment {
+  const ranges = host.ends.of(group.topicId)
+  return { at: time.atMs(), wallMs: host.wallMs(), endOf: (partition) => ranges.of(partition)?.end }
+}
+
+/** The record that has run longest comes first. Others are sorted by partition, then by offset. */
+export async function listRecords(
+  leadership: Leadership,
+  key: GroupKey,
+  { after, limit, ...selection }: RecordQuery,
+): Promise<RecordPage> {
+  const group = await currentGroup(leadership, key, selection.error !== undefined)
+  let records: UnfinishedRecord[] = []
+  let last: RecordPlace | undefined
+  let total = 0
+  const cut = () => (records = records.sort(byPlace).slice(0, limit))
+  visitSelected(leadership, group, selection, (record) => {
+    total++
+    if ((after && byPlace(record, after) <= 0) || (last && byPlace(record, last) > 0)) return
+    // Sorting all records would stop the broker for too long.
+    if (records.push(record) === 2 * limit) last = cut().at(-1)
+  })
+  return { records: cut(), total, open: group.open }
+}
+
+export async function summarizeErrors(
+  leadership: Leadership,
+  key: GroupKey,
+  state: RecordSelection['state'],
+): Promise<ErrorSummary> {
+  const group = await currentGroup(leadership, key, true)
+  const counts = new Map<string, { -readonly [Field in keyof ErrorCount]: ErrorCount[Field] }>()
+  let total = 0
+  visitRecords(group, state, momentOf(leadership, group), ({ reason }, stored) => {
+    const error = patternOf(reason, stored)
+    const known = counts.get(error) ?? { error, count: 0, reason, varies: false }
+    if (known.count++ === 0) counts.set(error, known)
+    known.varies ||= reason !== known.reason
+    total++
+  })
+  const errors = [...counts.values()].sort((a, b) => b.count - a.count).slice(0, ERRORS_MAX)
+  return { errors, total, open: group.open }
+}
+
+export interface ActRequest extends Pick<ActCommand, 'request' | 'action'> {
+  readonly key: GroupKey
+  readonly records: readonly RecordId[] | RecordSelection
+}
+
+/** The command names each record, so that what counts as the same error is no rule that all replicas must share. */
+export async function act(leadership: Leadership, { key, request, action, records: chosen }: ActRequest) {
+  const group = await currentGroup(leadership, key, 'state' in chosen && chosen.error !== undefined)
+  const records: RecordId[] = []
+  if ('state' in chosen) visitSelected(leadership, group, chosen, (record) => records.push(record))
+  else {
+    // The machine does not know whether the record at an ordered position exists yet.
+    const { endOf } = momentOf(leadership, group)
+    const isDoubtful = action === 'park' && group.mode === 'ordered'
+    records.push(...chosen.filter(({ partition, offset }) => !isDoubtful || offset < (endOf(partition) ?? 0)))
+  }
+  return leadership.submit({ kind: 'act', group: group.id, request, action, runs: toRuns(records) })
+}
+
+/** The group after all confirmed changes, without the records that retention has removed. */
+async function currentGroup(leadership: Leadership, key: GroupKey, needsPatterns: boolean) {
+  await leadership.confirm()
+  const { group } = await leadership.reach(key)
+  const ranges = leadership.host.ends.of(key.topicId)
+  if (group.mode === 'ordered') await ranges.refresh()
+  await recordTrims(leadership, group, ranges.known())
+  if (needsPatterns) await derivePatterns(leadership, group)
+  return group
+}
+
+/** Works in short turns, because 100,000 patterns at once would hold up the heartbeats. */
+async function derivePatterns({ clock }: Leadership, group: Group): Promise<void> {
+  let count = 0
+  for (const { records } of group.partitions) {
+    for (const stored of records?.byOffset.values() ?? []) {
+      if (stored.reason === undefined || patterns.has(stored)) continue
+      // Records that keep failing meanwhile must not keep this loop alive.
+      if (++count > group.open) return
+      patternOf(stored.reason, stored)
+      if (count % PATTERNS_PER_TURN === 0) await new Promise<void>((resolve) => clock.soon(resolve))
+    }
+  }
+}
+
+function patternOf(reason: string | undefined, stored: OpenRecord | undefined): string {
+  if (reason === undefined) return NO_REASON
+  let pattern = stored && patterns.get(stored)
+  if (pattern !== undefined) return pattern
+  pattern = errorPattern(reason)
+  if (stored !== undefined) patterns.set(stored, pattern)
+  return pattern
+}
+
+function visitSelected(
+  leadership: Leadership,
+  group: Group,
+  { state, error }: RecordSelection,
+  visit: (record: UnfinishedRecord) => void,
+): void {
+  const wanted = error === undefined ? undefined : [error, errorPattern(error)]
+  visitRecords(group, state, momentOf(leadership, group), (record, stored) => {
+    if (wanted?.includes(patternOf(record.reason, stored)) ?? true) visit(record)
+  })
+}
+
+function byPlace(a: RecordPlace, b: RecordPlace): number {
+  return (a.delivery ?? 0) - (b.delivery ?? 0) || a.partition - b.partition || a.offset - b.offset
+}

@@ -1,0 +1,207 @@
+// Combines the state of a group with the logs that it consumes.
+import type { GroupPartitionStatus, GroupStatus, GroupSummary, UnfinishedRecord } from '../port/status.ts'
+import type { Topic } from '../../../base/topic.ts'
+import { memberPartitions, partitionView } from '../machine/queries.ts'
+import { visitRecords } from '../machine/record-views.ts'
+import type { Group, Partition } from '../machine/state.ts'
+import type { PartitionView } from '../machine/views.ts'
+import type { Coordinator } from './coordinator.ts'
+import { ignoreExpected } from './errors.ts'
+import type { GroupKey, Leadership } from './leadership.ts'
+import { momentOf } from './record-list.ts'
+import { recordTrims } from './topic-sync.ts'
+import { verdictOf } from './verdict.ts'
+
+/** Reports on many groups work on this many at a time. */
+const CONCURRENT_MAX = 16
+/** Heartbeats get through after this many groups. */
+const GROUPS_PER_TURN = 200
+/** A record holds up its ordered partition for more than a moment after this many failures, or with such a delay. */
+const STUCK_FAILURES = 3
+const STUCK_DELAY_MS = 60_000
+
+/** The oldest record of an idle group stays the same, so a scrape need not read it again. */
+const oldestRecords: AppendTimes = new WeakMap()
+const unreadRecords: AppendTimes = new WeakMap()
+type AppendTimes = WeakMap<Partition, { readonly offset: number; readonly atMs: number }>
+
+export async function describeGroup(coordinator: Coordinator, key: GroupKey): Promise<GroupStatus> {
+  const { leadership } = coordinator
+  await leadership.confirm()
+  const { group, topic } = await leadership.reach(key)
+  const ranges = leadership.host.ends.of(topic.id)
+  await ranges.refresh()
+  await recordTrims(leadership, group, ranges.known())?.catch(ignoreExpected)
+  const { id, config, revision, open, lost } = group
+  const members = memberPartitions(group).map((member) => ({
+    ...member,
+    leased: coordinator.members.leases.leasedCount(id, member.member),
+    heardMs: coordinator.members.leases.heardMs(id, member.member),
+  }))
+  const { summary, partitions } = await measure(coordinator, group, topic)
+  const { self } = leadership.host
+  return { ...summary, id, config, revision, open, lost, members, partitions, coordinator: self }
+}
+
+/** Skips the groups that were deleted meanwhile. */
+export async function summarizeGroups(
+  coordinator: Coordinator,
+  ids: readonly number[],
+): Promise<GroupSummary[]> {
+  const { machine, host, clock } = coordinator.leadership
+  const groups = ids.flatMap((id) => machine.group(id) ?? [])
+  await eachOf(new Set(groups.map(({ topicId }) => topicId)), (id) => host.ends.of(id).refresh())
+  const summaries: GroupSummary[] = []
+  let turn: Promise<void> | undefined
+  await eachOf(groups, async (group) => {
+    await turn
+    const topic = host.topics.byId(group.topicId)
+    if (topic !== undefined) summaries.push((await measure(coordinator, group, topic)).summary)
+    if (summaries.length % GROUPS_PER_TURN === 0) await (turn = new Promise((resolve) => clock.soon(resolve)))
+  })
+  return summaries
+}
+
+/** Uses the log ends that this broker already knows. */
+export async function measure({ leadership, fetches, lagSamples }: Coordinator, group: Group, topic: Topic) {
+  const { name, mode, paused, parked, usedAtMs } = group
+  const views = partitionViews(leadership, group, topic)
+  const partitions: GroupPartitionStatus[] = []
+  await eachOf(views, async ({ oldestOffset, ...view }) => {
+    const own = group.partitions[view.partition]
+    const isReadable = own !== undefined && oldestOffset !== undefined && view.highWatermark !== undefined
+    const oldestAtMs = isReadable ? await appendedAtMs(leadership, topic, own, oldestOffset) : undefined
+    partitions[view.partition] = { ...view, oldestAtMs }
+  })
+  const oldestAtMs = Math.min(...partitions.map((partition) => partition.oldestAtMs ?? Infinity))
+  const lagMs = Math.max(0, Math.round(leadership.host.wallMs() - oldestAtMs))
+  const { work, overdueMs } = surveyWork(leadership, group)
+  const unreadMs = await unreadAgeMs(leadership, group, topic, views, partitions)
+  const idleFetches = fetches.waitingIn(group)
+  const measured = {
+    name,
+    topic: topic.name,
+    mode,
+    paused,
+    members: group.members.size,
+    lag: totalLag(views),
+    lagMs,
+    leased: work.leased,
+    waiting: work.waiting,
+    parked,
+    longestRunning: work.longestRunning,
+    unknownPartitions: views.filter(({ lag }) => lag === undefined).length,
+    stuckPartitions: views.filter(({ stuck }) => stuck !== undefined).length,
+    fetches: idleFetches + group.deliveries.size,
+    blockedBy: leadership.machine.blockedBy(group),
+    rates: lagSamples.rates(group),
+    usedAtMs,
+  }
+  const { deadLetterTopic } = group.config
+  const verdict = verdictOf({
+    ...measured,
+    ...work,
+    config: group.config,
+    lost: group.lost,
+    isDeadLetterTopicGone: deadLetterTopic !== null && !leadership.host.topics.has(deadLetterTopic),
+    partitionCount: views.length,
+    backlogMs: (overdueMs ?? unreadMs) === undefined ? undefined : Math.max(overdueMs ?? 0, unreadMs ?? 0),
+    idleFetches,
+    lately: lagSamples.lately(group),
+  })
+  const summary: GroupSummary = { ...measured, verdict }
+  return { summary, partitions }
+}
+
+/** Counts the records that run or wait. `overdueMs` is how long a retry has been due without getting a worker. */
+function surveyWork(leadership: Leadership, group: Group) {
+  const moment = momentOf(leadership, group)
+  const counts = { leased: 0, waiting: 0, retrying: 0, delayed: 0, heldByKey: 0 }
+  for (const { backlogs } of group.partitions)
+    for (const { count } of backlogs?.values() ?? []) counts.heldByKey += count
+  const stuck: UnfinishedRecord[] = []
+  let longestRunning: GroupSummary['longestRunning']
+  let [overdueMs, nextDueInMs] = [undefined, undefined] as (number | undefined)[]
+  visitRecords(group, 'leased', moment, (record) => {
+    const { partition, offset, holder, attempts, leasedAtMs } = record
+    counts.leased++
+    if (group.mode === 'ordered' && attempts > STUCK_FAILURES) stuck.push(record)
+    const runningMs = leasedAtMs === undefined ? -1 : Math.max(0, Math.round(moment.wallMs - leasedAtMs))
+    if (runningMs > (longestRunning?.runningMs ?? -1))
+      longestRunning = { partition, offset, holder, runningMs }
+  })
+  visitRecords(group, 'waiting', moment, (record) => {
+    const { attempts, dueAtMs } = record
+    counts.waiting++
+    if (attempts > 0) counts.retrying++
+    if (dueAtMs === undefined) return void counts.heldByKey++
+    const inMs = dueAtMs - Math.round(moment.wallMs)
+    if (inMs <= 0) overdueMs = Math.max(overdueMs ?? 0, -inMs)
+    else counts.delayed++
+    if (attempts > 0) nextDueInMs = Math.min(nextDueInMs ?? Infinity, inMs)
+    if (group.mode === 'ordered' && (attempts >= STUCK_FAILURES || (attempts > 0 && inMs > STUCK_DELAY_MS)))
+      stuck.push(record)
+  })
+  return { work: { ...counts, stuck, longestRunning, nextDueInMs }, overdueMs }
+}
+
+/** The age of the oldest record that waits only for its turn: undefined without one, and Infinity if it cannot be read. */
+async function unreadAgeMs(
+  leadership: Leadership,
+  group: Group,
+  topic: Topic,
+  views: readonly PartitionView[],
+  statuses: readonly GroupPartitionStatus[],
+): Promise<number | undefined> {
+  let ageMs: number | undefined
+  await eachOf(views, async ({ partition, oldestOffset, nextOffset, highWatermark = 0, leased, owner }) => {
+    const own = group.partitions[partition]
+    if (oldestOffset === undefined || own?.retryAt !== undefined) return
+    const running = group.mode === 'queue' ? 0 : Math.max(leased, Number(owner !== undefined))
+    const offset = Math.max(oldestOffset, nextOffset + running)
+    if (offset >= highWatermark) return
+    const atMs =
+      offset === oldestOffset
+        ? statuses[partition]!.oldestAtMs
+        : own && (await appendedAtMs(leadership, topic, own, offset, unreadRecords))
+    ageMs = Math.max(ageMs ?? 0, leadership.host.wallMs() - (atMs ?? -Infinity))
+  })
+  return ageMs
+}
+
+export function partitionViews({ host, time }: Leadership, group: Group, topic: Topic): PartitionView[] {
+  const ranges = host.ends.of(topic.id)
+  const at = time.atMs()
+  return topic.partitions.map(({ partition }) => partitionView(group, partition, ranges.of(partition), at))
+}
+
+export function totalLag(views: readonly PartitionView[]): number {
+  return views.reduce((sum, { lag = 0 }) => sum + lag, 0)
+}
+
+/** Runs a task for each item, a few at a time. */
+export async function eachOf<Item>(
+  items: Iterable<Item>,
+  task: (item: Item) => Promise<void>,
+): Promise<void> {
+  const all = [...items]
+  const shared = all.values()
+  const work = async () => {
+    for (const item of shared) await task(item)
+  }
+  await Promise.all(all.slice(0, CONCURRENT_MAX).map(work))
+}
+
+async function appendedAtMs(
+  { host }: Leadership,
+  topic: Topic,
+  partition: Partition,
+  offset: number,
+  cache = oldestRecords,
+) {
+  const known = cache.get(partition)
+  if (known?.offset === offset) return known.atMs
+  const atMs = await host.reader.appendedAtMs(topic, partition.index, offset).catch(ignoreExpected)
+  if (atMs !== undefined) cache.set(partition, { offset, atMs })
+  return atMs
+}

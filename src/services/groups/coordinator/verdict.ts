@@ -1,0 +1,279 @@
+// The one place that judges a group. The API, the commands and the console only show what it says.
+import type { GroupConfig } from '../port/settings.ts'
+import {
+  GROUP_STATES,
+  progressCommand,
+  type GroupState,
+  type GroupSummary,
+  type GroupVerdict,
+  type UnfinishedRecord,
+} from '../port/status.ts'
+
+/** Records that have waited for less than this have only just arrived. */
+const FRESH_MS = 5_000
+/** Longer than the window of the rates, so that a new worker has had time to finish a record. */
+const STALLED_MS = 60_000
+const LONG_RUNNING_MS = 600_000
+/** A few failures in a row are bad luck. */
+const FAILURES_MIN = 10
+/** Rates that differ by less than this share count as equal, so that noise does not flip the state. */
+const RATE_NOISE = 0.05
+
+export interface Facts extends Omit<GroupSummary, 'verdict'> {
+  readonly config: GroupConfig
+  readonly partitionCount: number
+  readonly lost: number
+  readonly isDeadLetterTopicGone: boolean
+  /** Waiting records that have failed. The others were postponed, or wait for their key. */
+  readonly retrying: number
+  /** Waiting records that are not due yet. */
+  readonly delayed: number
+  /** Records that wait for an earlier one with the same key. */
+  readonly heldByKey: number
+  readonly nextDueInMs: number | undefined
+  /** How long records have waited only for a free worker. Undefined if there are none, and Infinity if it is unknown. */
+  readonly backlogMs: number | undefined
+  /** The records that hold up ordered partitions for more than a moment. */
+  readonly stuck: readonly UnfinishedRecord[]
+  /** Fetches that wait for records. */
+  readonly idleFetches: number
+  /** Attempts that ended in the window of the rates, or since then. */
+  readonly lately: { readonly done: number; readonly failed: number }
+}
+
+type Rule = readonly [GroupState, applies: (facts: Facts) => boolean, text: (facts: Facts) => string]
+
+const BLOCKS = {
+  parked: 'Too many records are parked, so it starts no new ones. Replay or dismiss them, or raise openMax.',
+  waiting: 'Too many records wait for a retry, so it starts no new ones. Fix what fails, or raise openMax.',
+  key: 'Too many records wait for an earlier one with the same key, so it starts no new ones. Raise openMax.',
+  shard: 'The groups in its shard have too many unfinished or parked records, so it starts no new ones.',
+}
+
+/** The first rule that applies names the state. */
+const RULES: readonly Rule[] = [
+  [
+    'unknown',
+    ({ unknownPartitions }) => unknownPartitions > 0,
+    ({ unknownPartitions, topic }) =>
+      `No replica responds for ${count(unknownPartitions, 'partition')} of ${topic}. Start the missing brokers.`,
+  ],
+  [
+    'paused',
+    ({ paused }) => paused,
+    (facts) => `${behind(facts)} It delivers no records until it is resumed.`,
+  ],
+  [
+    'blocked',
+    // Workers that hold all the records that they may are merely busy.
+    ({ blockedBy = 'leased' }) => blockedBy !== 'leased',
+    (facts) => `${behind(facts)} ${BLOCKS[facts.blockedBy as keyof typeof BLOCKS]}`,
+  ],
+  ['stuck', ({ stuck }) => stuck.length > 0, (facts) => `${behind(facts)} ${stuckText(facts)}`],
+  [
+    'failing',
+    ({ lately, retrying }) => retrying > 0 && lately.done === 0 && lately.failed >= FAILURES_MIN,
+    ({ lately }) => `The last ${count(lately.failed, 'attempt')} have all failed.`,
+  ],
+  // A worker in the progress group of a redrive would make it skip dead letters.
+  [
+    'parked',
+    (facts) => facts.lag > 0 && progressCommand(facts) !== undefined,
+    (facts) =>
+      `${count(facts.lag, 'dead letter awaits', 'dead letters await')} a look in ${facts.topic}, from any group that shares that topic. ` +
+      `This group only remembers the progress of: ${progressCommand(facts)}`,
+  ],
+  [
+    'no-workers',
+    // Recent attempts excuse an absence only while records are fresh, or while the pace of a backlog says more.
+    (facts) => isUnattended(facts) && (!hasWorkers(facts) || (facts.lagMs >= FRESH_MS && !isBehind(facts))),
+    (facts) => `${behind(facts)} No worker is asking for records.`,
+  ],
+  [
+    'stalled',
+    (facts) =>
+      (facts.backlogMs ?? 0) >= STALLED_MS &&
+      facts.rates !== undefined &&
+      facts.lately.done + facts.lately.failed === 0 &&
+      (facts.longestRunning?.runningMs ?? Infinity) >= STALLED_MS &&
+      (facts.config.ratePerSecond ?? 1) >= 1,
+    (facts) => `${behind(facts)} Its workers have not finished a record lately. Check their logs.`,
+  ],
+  [
+    'falling-behind',
+    (facts) => isBehind(facts) && gainOf(facts) < 0,
+    (facts) =>
+      `${behind(facts)} It finishes ${rate(facts.rates!.done)} per second, but ${rate(facts.rates!.appended)} arrive. ${remedy(facts)}`,
+  ],
+  [
+    'long-running',
+    ({ longestRunning, config }) =>
+      config.timeoutMs === null && (longestRunning?.runningMs ?? 0) >= LONG_RUNNING_MS,
+    ({ longestRunning: record }) =>
+      `Record ${record!.partition}@${record!.offset} has been running for ${duration(record!.runningMs)}. If it hangs, park it, or set timeoutMs.`,
+  ],
+  ['parked', ({ parked }) => parked > 0, parkedText],
+  [
+    'retrying',
+    ({ retrying, lagMs }) => retrying > 0 && (lagMs === 0 || lagMs >= FRESH_MS),
+    (facts) => (isBehind(facts) ? behind(facts) : ''),
+  ],
+  [
+    'limited',
+    (facts) => isBehind(facts) && limitText(facts) !== undefined,
+    (facts) => `${behind(facts)} ${limitText(facts)}`,
+  ],
+  [
+    'catching-up',
+    (facts) => isBehind(facts) && gainOf(facts) > 0,
+    (facts) =>
+      `${behind(facts)} At this pace, it will be up to date in about ${duration(Math.ceil(facts.lag / gainOf(facts)) * 1_000)}.`,
+  ],
+  [
+    'behind',
+    isBehind,
+    (facts) =>
+      `${behind(facts)} ${facts.rates?.done ? 'It finishes records as fast as they arrive, so the lag stays the same.' : 'Its pace is not known yet.'}`,
+  ],
+  ['working', ({ lag, lagMs, delayed }) => lag > 0 && (lagMs >= FRESH_MS || delayed > 0), workText],
+  ['up-to-date', () => true, upToDateText],
+]
+
+export function verdictOf(facts: Facts): GroupVerdict {
+  const [state, , text] = RULES.find(([, applies]) => applies(facts))!
+  const message = [text(facts), ...notes(facts, state)].filter((sentence) => sentence !== '').join(' ')
+  return { state, level: GROUP_STATES[state].level, message }
+}
+
+/** What is worth knowing in every state. */
+function* notes(facts: Facts, state: GroupState): Generator<string> {
+  const { parked, retrying, stuck, nextDueInMs, lost, paused, config } = facts
+  if (parked > 0 && state !== 'parked') yield `${count(parked, 'record is', 'records are')} parked.`
+  if (retrying > stuck.length) {
+    const next =
+      nextDueInMs === undefined || paused
+        ? ''
+        : `; the next is due ${nextDueInMs > 0 ? `in ${duration(nextDueInMs)}` : 'now'}`
+    yield `${count(retrying, 'record has failed and waits', 'records have failed and wait')} for a retry${next}.`
+  }
+  if (facts.isDeadLetterTopicGone)
+    yield `Its dead-letter topic ${config.deadLetterTopic} does not exist, so failed records stay parked. Create that topic again, or change deadLetterTopic.`
+  else if (config.deadLetterTopic !== null && state === 'up-to-date')
+    yield `Records that it gives up on go to ${config.deadLetterTopic}.`
+  if ((state === 'behind' || state === 'catching-up') && isUnattended(facts))
+    yield 'No worker is asking for records at the moment.'
+  if (lost > 0) yield `Retention deleted ${count(lost, 'record')} before the group got to them.`
+}
+
+/** An HTTP worker is invisible between two requests, so recent attempts also count. */
+function hasWorkers({ members, fetches, lately }: Facts): boolean {
+  return members + fetches + lately.done + lately.failed > 0
+}
+
+/** Records are ready, and no worker is in sight. */
+function isUnattended({ lag, backlogMs, members, fetches }: Facts): boolean {
+  return lag > 0 && backlogMs !== undefined && members + fetches === 0
+}
+
+/** Records that run, or whose retry is not due, are lag too. But more workers would not shorten it. */
+function isBehind({ backlogMs = 0, heldByKey, lagMs }: Facts): boolean {
+  return backlogMs >= FRESH_MS || (heldByKey > 0 && lagMs >= FRESH_MS)
+}
+
+/** By how many records per second the lag shrinks. */
+function gainOf({ rates: { done, appended } = { done: 0, appended: 0 } }: Facts): number {
+  return Math.abs(done - appended) <= appended * RATE_NOISE ? 0 : done - appended
+}
+
+/** Which of the group's own settings holds records back, if any. */
+function limitText({
+  config,
+  leased,
+  blockedBy,
+  idleFetches,
+  rates,
+  heldByKey,
+  backlogMs = 0,
+}: Facts): string | undefined {
+  const { concurrencyMax, ratePerSecond } = config
+  if (leased >= (concurrencyMax ?? Infinity))
+    return `concurrencyMax lets only ${count(concurrencyMax!, 'record')} run at once.`
+  if (blockedBy === 'leased') return 'Its workers hold as many records as openMax allows.'
+  if (
+    ratePerSecond !== null &&
+    (idleFetches > 0 || (rates?.done ?? 0) >= ratePerSecond * (1 - 2 * RATE_NOISE))
+  )
+    return `ratePerSecond lets only ${rate(ratePerSecond)} start per second.`
+  return heldByKey > 0 && backlogMs < FRESH_MS
+    ? `${count(heldByKey, 'record waits', 'records wait')} for an earlier one with the same key.`
+    : undefined
+}
+
+function remedy(facts: Facts): string {
+  const { mode, members, partitionCount, idleFetches, lately } = facts
+  const limit = limitText(facts)
+  if (limit !== undefined) return limit
+  if (lately.failed > lately.done * RATE_NOISE) return 'Many attempts fail, so look at their errors first.'
+  if (mode === 'ordered' && (members >= partitionCount || idleFetches > 0))
+    return 'A partition has one worker at a time, so further workers would not help.'
+  return idleFetches > 0
+    ? 'Some workers are idle, so further ones would not help.'
+    : 'Add workers, or make them faster.'
+}
+
+function stuckText({ stuck }: Facts): string {
+  const { partition, offset, state, attempts } = stuck[0]!
+  const failures = state === 'leased' ? attempts - 1 : attempts
+  const first = `Partition ${partition} waits for record ${partition}@${offset}, which has failed ${failures === 1 ? 'once' : count(failures, 'time')}.`
+  return stuck.length === 1
+    ? first
+    : `${first} Failing records also hold up ${count(stuck.length - 1, 'other partition')}.`
+}
+
+function parkedText(facts: Facts): string {
+  const { parked, mode, config } = facts
+  const fate =
+    config.deadLetterTopic === null || facts.isDeadLetterTopicGone
+      ? `for an operator to ${mode === 'queue' ? 'replay or ' : ''}dismiss ${parked === 1 ? 'it' : 'them'}`
+      : `to be copied to ${config.deadLetterTopic}`
+  return `${count(parked, 'record waits', 'records wait')} ${fate}.${isBehind(facts) ? ` ${behind(facts)}` : ''}`
+}
+
+function workText({ lag, leased, delayed, retrying, longestRunning }: Facts): string {
+  const longest =
+    longestRunning && `, ${leased > 1 ? 'the longest ' : ''}for ${duration(longestRunning.runningMs)}`
+  const sentences = [
+    ...(leased > 0 ? [`${count(leased, 'record is', 'records are')} running${longest ?? ''}.`] : []),
+    ...(delayed > retrying ? [`${count(delayed - retrying, 'record is', 'records are')} postponed.`] : []),
+  ]
+  return sentences.join(' ') || (retrying > 0 ? '' : `${count(lag, 'record is', 'records are')} unfinished.`)
+}
+
+function upToDateText(facts: Facts): string {
+  const { lag, rates, topic } = facts
+  if (progressCommand(facts) !== undefined)
+    return `No new dead letter is in ${topic}. This group only remembers the progress of synod group redrive.`
+  if (rates?.done)
+    return `It finishes ${rate(rates.done)} records per second, within seconds of their arrival.`
+  const text = lag === 0 ? behind(facts) : `${count(lag, 'record has', 'records have')} only just arrived.`
+  return `${text}${hasWorkers(facts) ? '' : ' No worker is asking for records.'}`
+}
+
+function behind({ lag, topic }: Facts): string {
+  return lag === 0 ? `No record of ${topic} is waiting.` : `${count(lag, 'record')} behind in ${topic}.`
+}
+
+function count(amount: number, one: string, many = `${one}s`): string {
+  return `${String(amount).replaceAll(/\B(?=(?:\d{3})+$)/g, ',')} ${amount === 1 ? one : many}`
+}
+
+function rate(perSecond: number): string {
+  return String(perSecond >= 10 ? Math.round(perSecond) : Number(perSecond.toPrecision(2)))
+}
+
+/** In the largest unit that fits at least twice. */
+function duration(ms: number): string {
+  const units = Object.entries({ days: 86_400_000, h: 3_600_000, min: 60_000 })
+  const [unit, unitMs] = units.find(([, size]) => ms >= 2 * size) ?? ['s', 1_000]
+  return `${Math.max(1, Math.round(ms / unitMs))} ${unit}`
+}

@@ -1,0 +1,263 @@
+import { isTransient } from '../../base/errors.ts'
+import { sleep } from '../../base/time/clock.ts'
+import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
+import { GROUP_LIMITS } from './port/settings.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { PartitionPlacement } from '../../base/topic.ts'
+import { hasCode, ignoreExpected } from './coordinator/errors.ts'
+import {
+  COLLECT_WAIT_MS,
+  shifted,
+  type Cancellation,
+  type CollectCall,
+  type FetchCall,
+  type FetchReply,
+  type Granted,
+  type Outcome,
+} from './coordinator/fetch-protocol.ts'
+import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
+import { decodeToken, encodeToken } from './delivery-token.ts'
+import { Inbox } from './inbox.ts'
+import { readLease, type LeaseContent } from './leased-records.ts'
+import type { SettleCommand, WhyEmpty } from './machine/commands.ts'
+import { toRuns } from './machine/runs.ts'
+import { groupKey, type ShardRouter } from './shard-router.ts'
+
+/** After a leader change, the waiting fetches return to the new coordinator spread over this time. */
+const RETRY_SPREAD_MS = 250
+/** Meanwhile, the workers of a queue get the records of other partitions. */
+const UNREADABLE_DELAY_MS = 5_000
+
+/** One fetch of a client, across its attempts. */
+interface Fetch {
+  readonly ref: GroupRef
+  readonly options: FetchRequest
+  readonly shard: PartitionPlacement
+  readonly inbox: Inbox
+  readonly request: string
+  readonly settle: readonly SettleCommand[]
+  readonly deadlineMs: number
+  ticket: number
+  /** The first reply. Once it is set, the settlements have taken effect. */
+  reply: Omit<FetchReply, 'outcome'> | undefined
+}
+
+function defineCalls(shards: ShardRouter) {
+  return {
+    fetch: shards.define('groups.fetch', 'idempotent', ({ fetches }, call: FetchCall) => fetches.fetch(call)),
+    settle: shards.define('groups.settle', 'idempotent', ({ fetches }, call: [GroupKey, SettleCommand]) =>
+      fetches.settle(...call),
+    ),
+    collect: shards.define('groups.collect', 'read-only', ({ fetches }, call: CollectCall, { abort }) =>
+      fetches.collect(call, abort?.signal),
+    ),
+    cancel: shards.define(
+      'groups.cancel',
+      'idempotent',
+      async ({ fetches }, all: readonly Cancellation[]) => {
+        await Promise.all(all.map((cancellation) => fetches.cancel(cancellation)))
+      },
+    ),
+  }
+}
+
+/** Fetches and settles for the clients of this broker. The coordinator leases offsets, and this broker reads the records. */
+export class Deliveries {
+  readonly #shards: ShardRouter
+  readonly #host: CoordinatorHost
+  readonly #calls: ReturnType<typeof defineCalls>
+  readonly #inboxes = new Map<GroupId, Inbox>()
+  #isStopped = false
+
+  constructor(shards: ShardRouter, host: CoordinatorHost) {
+    this.#shards = shards
+    this.#host = host
+    this.#calls = defineCalls(shards)
+  }
+
+  async settle(ref: GroupRef, settlement: Settlement): Promise<Settled> {
+    const { clock } = this.#host
+    const sentAtMs = clock.nowMs()
+    const { leaseMs, ...result } = await this.#send(ref, settleCommand(ref, settlement))
+    return { ...result, leaseMs: leaseMs && Math.max(0, Math.floor(sentAtMs + leaseMs - clock.nowMs())) }
+  }
+
+  async fetch(ref: GroupRef, options: FetchRequest): Promise<Fetched> {
+    const { clock, newId } = this.#host
+    const deadlineMs = clock.nowMs() + options.waitMs
+    const settle = (options.settle ?? []).map((settlement) => settleCommand(ref, settlement))
+    if (options.signal?.aborted) {
+      const results = await Promise.all(settle.map((command) => this.#send(ref, command)))
+      return { ...nothing(undefined), lost: results.flatMap(({ lost }) => lost) }
+    }
+    const shard = await this.#shards.shardOf(ref)
+    const inbox = this.#inboxOf(shard)
+    const request = options.idempotencyKey === undefined ? newId() : `key ${options.idempotencyKey}`
+    const fetch: Fetch = {
+      ref,
+      options,
+      shard,
+      inbox,
+      request,
+      settle,
+      deadlineMs,
+      ticket: 0,
+      reply: undefined,
+    }
+    const attempts = this.#attempts(fetch).catch((error: unknown) => {
+      if (!isTransient(error, 'read') && !hasCode(error, 'outcome-unknown')) throw error
+      this.#cancel(fetch)
+      // The client must learn that its settlements have taken effect. Its next fetch reports the error.
+      if (settle.length > 0 && fetch.reply !== undefined) return nothing(fetch.reply)
+      throw error
+    })
+    return unlessAborted(fetch, attempts)
+  }
+
+  /** Waiting fetches resolve without records. */
+  stop(): void {
+    this.#isStopped = true
+    for (const inbox of this.#inboxes.values()) inbox.interrupt()
+  }
+
+  async #attempts(fetch: Fetch): Promise<Fetched> {
+    const { clock } = this.#host
+    const isWanted = () => !this.#isStopped && fetch.options.signal?.aborted !== true
+    for (let count = 1; ; count++) {
+      const outcome = await this.#attempt(fetch)
+      if (outcome.kind === 'empty') return nothing(fetch.reply, outcome.why)
+      const fetched = outcome.kind === 'granted' && isWanted() ? await this.#read(fetch, outcome) : undefined
+      if (!isWanted()) break
+      if (fetched !== undefined) return fetched
+      if (count > 1 && clock.nowMs() >= fetch.deadlineMs) break
+      await sleep(clock, clock.random() * RETRY_SPREAD_MS)
+      if (!isWanted()) break
+    }
+    this.#cancel(fetch)
+    return nothing(fetch.reply)
+  }
+
+  async #attempt(fetch: Fetch): Promise<Outcome> {
+    const { ref, options, shard, inbox, request, reply } = fetch
+    const sentAtMs = this.#host.clock.nowMs()
+    const ticket = (fetch.ticket = inbox.open())
+    try {
+      const { group, lost, outcome } = await this.#shards.limited(
+        shard,
+        this.#calls.fetch,
+        {
+          key: groupKey({ topic: ref.topic, name: ref.name, id: reply?.group.id ?? ref.id }),
+          mode: options.mode,
+          settle: reply === undefined ? fetch.settle : [],
+          request,
+          worker: options.worker,
+          limit: Math.min(options.limit, GROUP_LIMITS.recordsPerDelivery),
+          waitMs: Math.max(0, Math.ceil(fetch.deadlineMs - sentAtMs)),
+          inbox: inbox.id,
+          ticket,
+        },
+        ref,
+      )
+      fetch.reply ??= { group, lost }
+      if (outcome.kind !== 'waiting') return shifted(outcome, sentAtMs)
+      return await inbox.outcome(ticket, outcome.mailbox, options.signal)
+    } finally {
+      inbox.close(ticket)
+    }
+  }
+
+  /** Undefined if the records were trimmed, or if the lease may already have ended. */
+  async #read({ ref, options, shard, reply }: Fetch, lease: Granted): Promise<Fetched | undefined> {
+    const { clock, reader, topics } = this.#host
+    const { group, lost } = reply!
+    const partitions = 1 + Math.max(...lease.runs.map(([partition]) => partition))
+    const topic = await topics.current({ ...groupKey(ref), partitions })
+    const origin = { topic, shard: shard.group, group, holder: ref.holder }
+    const content = await readLease(reader, origin, lease, options)
+    const { records, read, error } = content
+    const failure = error?.code === 'offset-trimmed' ? undefined : error
+    // A repetition of the request at another broker may have read and delivered the records that failed here, or found no room.
+    const isPartial = failure !== undefined || !content.hasRoom
+    const unlessRepeated = (isPartial && options.idempotencyKey !== undefined) || undefined
+    const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
+    if (records.length < lease.attempts.length)
+      await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)
+    if (failure !== undefined && records.length === 0) throw failure
+    // The two brokers' clocks can drift apart during a long wait.
+    const leaseMs = Math.min(lease.terms.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
+    if (records.length === 0 || leaseMs <= 0) return undefined
+    const delivery = encodeToken(ref, { group: group.id, delivery: lease.delivery, runs: read })
+    return {
+      delivery,
+      leaseMs,
+      records,
+      terms: lease.terms,
+      why: undefined,
+      lost,
+      isIsolated: lease.isIsolated,
+    }
+  }
+
+  /** If this fails, the lease of the records expires. The token does not cover them, so they cannot be acknowledged. */
+  async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable }: LeaseContent) {
+    const rest = { as: 'released', delayMs: UNREADABLE_DELAY_MS } as const
+    await Promise.all([
+      cut.length > 0 ? this.#send(ref, { ...base, release: cut }) : undefined,
+      unreadable.length > 0 ? this.#send(ref, { ...base, runs: unreadable, rest }) : undefined,
+    ]).catch(ignoreExpected)
+  }
+
+  /** A client with an idempotency key may already have repeated the fetch elsewhere, so its records stay leased. */
+  #cancel({ ref, options, inbox, ticket, request }: Fetch): void {
+    if (this.#isStopped) return
+    const release = options.idempotencyKey === undefined
+    void inbox.cancel({ inbox: inbox.id, ticket, topicId: ref.topic.id, name: ref.name, request, release })
+  }
+
+  #send(ref: GroupRef, command: SettleCommand): Promise<Settled> {
+    return this.#shards.call(ref, this.#calls.settle, [groupKey(ref), command])
+  }
+
+  #inboxOf(shard: PartitionPlacement): Inbox {
+    let inbox = this.#inboxes.get(shard.group)
+    if (inbox !== undefined) return inbox
+    const calls = {
+      collect: (call: CollectCall) => this.#shards.atShard(shard, this.#calls.collect, call, COLLECT_WAIT_MS),
+      cancel: (all: readonly Cancellation[]) => this.#shards.atShard(shard, this.#calls.cancel, all),
+    }
+    this.#inboxes.set(shard.group, (inbox = new Inbox(this.#host.newId(), calls, this.#host.clock)))
+    return inbox
+  }
+}
+
+/**
+ * A repeated attempt can wait for a leader for longer than a broker drains, so an abort does not wait for it once the
+ * settlements have taken effect. The attempt still ends in the background, and releases what it has leased.
+ */
+function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetched> {
+  const { signal } = fetch.options
+  return new Promise((resolve, reject) => {
+    const abort = () => fetch.reply && resolve(nothing(fetch.reply))
+    signal?.addEventListener('abort', abort)
+    void attempts.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort))
+  })
+}
+
+function settleCommand(
+  ref: GroupRef,
+  { delivery, done, failed, released, delayMs, rest, extend }: Settlement,
+): SettleCommand {
+  const token = decodeToken(ref, delivery)
+  // The machine cuts a reason exactly. This keeps a long one out of the log.
+  const short = <Own extends { reason?: string | undefined }>(failure: Own): Own =>
+    failure.reason === undefined
+      ? failure
+      : { ...failure, reason: failure.reason.slice(0, GROUP_LIMITS.reasonBytes) }
+  const named = { ack: done && toRuns(done), nack: failed?.map(short), release: released && toRuns(released) }
+  return { kind: 'settle', ...token, ...named, delayMs, rest: rest && short(rest), extend }
+}
+
+function nothing(reply: Fetch['reply'], why: WhyEmpty = 'no-records'): Fetched {
+  const leaseMs = reply?.group.leaseMs ?? 0
+  return { delivery: undefined, leaseMs, records: [], why, lost: reply?.lost ?? [], isIsolated: false }
+}

@@ -1,0 +1,55 @@
+import { crc32 } from 'node:zlib'
+import { SynodError } from '../../base/errors.ts'
+import type { GroupRef } from './port/groups.ts'
+import { GROUP_LIMITS } from './port/settings.ts'
+import type { Run } from './machine/commands.ts'
+
+/** All that a settlement needs, so a token works at any broker and after its lease has expired. */
+export interface DeliveryToken {
+  readonly group: number
+  readonly delivery: number
+  readonly runs: readonly Run[]
+}
+
+// The layout, in bytes: checksum 4, group 6, delivery 6, and per run: partition 2, first offset 6, count 2.
+const HEAD_BYTES = 16
+const RUN_BYTES = 10
+/** Names the format, and keeps a token from beginning with a dash like a command-line option. */
+const PREFIX = 'd'
+
+export function encodeToken(ref: GroupRef, { group, delivery, runs }: DeliveryToken): string {
+  const bytes = Buffer.allocUnsafe(HEAD_BYTES + runs.length * RUN_BYTES)
+  bytes.writeUIntBE(group, 4, 6)
+  let at = bytes.writeUIntBE(delivery, 10, 6)
+  for (const [partition, first, count] of runs) {
+    at = bytes.writeUInt16BE(partition, at)
+    at = bytes.writeUIntBE(first, at, 6)
+    at = bytes.writeUInt16BE(count, at)
+  }
+  bytes.writeUInt32BE(checksum(ref, bytes))
+  return PREFIX + bytes.toString('base64url')
+}
+
+/** The checksum catches mistakes, not forgery: the shard checks what a delivery holds. Error: 'invalid-delivery'. */
+export function decodeToken(ref: GroupRef, token: string): DeliveryToken {
+  const bytes = Buffer.from(token.slice(PREFIX.length), 'base64url')
+  const runCount = (bytes.length - HEAD_BYTES) / RUN_BYTES
+  const isWhole = Number.isInteger(runCount) && runCount >= 1 && runCount <= GROUP_LIMITS.runsPerDelivery
+  if (!token.startsWith(PREFIX) || !isWhole || bytes.readUInt32BE() !== checksum(ref, bytes))
+    throw invalid(ref, token)
+  const runs: Run[] = []
+  for (let at = HEAD_BYTES; at < bytes.length; at += RUN_BYTES)
+    runs.push([bytes.readUInt16BE(at), bytes.readUIntBE(at + 2, 6), bytes.readUInt16BE(at + 8)])
+  if (runs.reduce((sum, [, , count]) => sum + count, 0) > GROUP_LIMITS.recordsPerDelivery)
+    throw invalid(ref, token)
+  return { group: bytes.readUIntBE(4, 6), delivery: bytes.readUIntBE(10, 6), runs }
+}
+
+function checksum({ topic, name }: GroupRef, bytes: Buffer): number {
+  return crc32(bytes.subarray(4), crc32(`${topic.id}/${name}`))
+}
+
+function invalid({ topic, name }: GroupRef, token: string): SynodError {
+  const detail = `'${token.slice(0, 80)}' is not a delivery of group '${name}' of topic '${topic.name}'.`
+  return new SynodError('invalid-delivery', detail)
+}

@@ -1,0 +1,84 @@
+import { SynodError } from '../../base/errors.ts'
+import { GROUP_LIMITS } from './port/settings.ts'
+import type { PartitionPlacement } from '../../base/topic.ts'
+import { ignoreExpected, overloaded } from './coordinator/errors.ts'
+import type { CreateCommand, Results } from './machine/commands.ts'
+import { shardIndex, type ShardRouter } from './shard-router.ts'
+
+const ROUND_CREATES_MAX = 256
+const QUEUED_PER_TOPIC_MAX = 10_000
+
+interface Queued {
+  readonly command: CreateCommand
+  resolve(result: Results['create']): void
+  reject(error: unknown): void
+}
+
+/**
+ * Creates groups within the limit per topic. The groups of a topic are spread over all shards, so no machine can enforce
+ * that limit. Instead one coordinator per topic admits all creations, in rounds that each begin with a count.
+ */
+export class GroupCreator {
+  readonly #shards: ShardRouter
+  readonly #calls
+  /** By topic id. A topic is present while its rounds run. */
+  readonly #queues = new Map<string, Queued[]>()
+
+  constructor(shards: ShardRouter) {
+    this.#shards = shards
+    this.#calls = {
+      admit: shards.define('groups.admit', 'idempotent', (_, command: CreateCommand) => this.#admit(command)),
+      count: shards.define(
+        'groups.count',
+        'read-only',
+        ({ leadership }, topicId: string) => leadership.machine.groups(topicId).length,
+      ),
+      create: shards.define('groups.create', 'idempotent', ({ leadership }, command: CreateCommand) =>
+        leadership.submit(command),
+      ),
+    }
+  }
+
+  /** The shards must exist. At the limit, even the name of an existing group gets 'too-many-groups'. */
+  async create(command: CreateCommand): Promise<Results['create']> {
+    const all = await this.#shards.all()
+    return this.#shards.limited(all[shardIndex(command.topicId, '', all.length)]!, this.#calls.admit, command)
+  }
+
+  async #admit(command: CreateCommand): Promise<Results['create']> {
+    const { topicId } = command
+    const all = await this.#shards.all()
+    const queue = this.#queues.get(topicId) ?? []
+    if (queue.length >= QUEUED_PER_TOPIC_MAX) throw overloaded('Too many groups are being created at once.')
+    return new Promise((resolve, reject) => {
+      queue.push({ command, resolve, reject })
+      if (!this.#queues.has(topicId)) void this.#rounds(topicId, queue, all)
+    })
+  }
+
+  async #rounds(topicId: string, queue: Queued[], all: readonly PartitionPlacement[]): Promise<void> {
+    const shards = this.#shards
+    const { count, create } = this.#calls
+    this.#queues.set(topicId, queue)
+    while (queue.length > 0) {
+      // A shard without a leader counts as empty, so that it does not block groups on other shards.
+      const counts = await Promise.all(
+        all.map((shard) => shards.atShard(shard, count, topicId).catch(ignoreExpected)),
+      )
+      const room = counts.reduce<number>((left, own = 0) => left - own, GROUP_LIMITS.groupsPerTopic)
+      if (room <= 0) for (const { reject } of queue.splice(0)) reject(tooManyGroups())
+      const creating = queue
+        .splice(0, Math.min(room, ROUND_CREATES_MAX))
+        .map(({ command, resolve, reject }) => {
+          const shard = all[shardIndex(topicId, command.name, all.length)]!
+          return shards.atShard(shard, create, command).then(resolve, reject)
+        })
+      await Promise.all(creating)
+    }
+    this.#queues.delete(topicId)
+  }
+}
+
+function tooManyGroups(): SynodError {
+  return new SynodError('too-many-groups', `The topic already has ${GROUP_LIMITS.groupsPerTopic} groups.`)
+}

@@ -1,0 +1,145 @@
+// Commands carry values from clients, and a command that throws would stop every replica of the shard at every restart.
+// So each replica checks the fields first. It does so by hand, because a schema library costs more than most commands.
+import { GROUP_LIMITS, GROUP_MODES } from '../port/settings.ts'
+import { RECORD_ACTIONS } from '../port/status.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
+import type { Command, Refusal, Run } from './commands.ts'
+
+type Check = (value: unknown) => boolean
+type Shape = Readonly<Record<string, Check>>
+
+const NAME_BYTES_MAX = 249
+const REQUEST_CHARS_MAX = 300
+/** A client may name records that it does not hold, so this is more than a delivery. */
+const NAMED_RECORDS_MAX = 10 * GROUP_LIMITS.recordsPerDelivery
+
+const integer =
+  (min: number, max: number): Check =>
+  (value) =>
+    typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
+const text =
+  (bytesMax: number): Check =>
+  (value) =>
+    typeof value === 'string' && Buffer.byteLength(value) <= bytesMax
+const oneOf =
+  (...allowed: readonly unknown[]): Check =>
+  (value) =>
+    allowed.includes(value)
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value)
+const list =
+  (check: Check): Check =>
+  (value) =>
+    Array.isArray(value) && value.every(check)
+const object =
+  (shape: Shape): Check =>
+  (value) =>
+    typeof value === 'object' && value !== null && invalidField(shape, value) === undefined
+
+const natural = integer(0, Number.MAX_SAFE_INTEGER)
+const flag = optional(oneOf(true, false))
+const request: Check = (value) => typeof value === 'string' && value.length <= REQUEST_CHARS_MAX
+const duration = optional((value) => typeof value === 'number' && value >= 0 && value <= 2 ** 40)
+const partitionCount = integer(1, PARTITIONS_PER_TOPIC_MAX)
+const member = text(GROUP_LIMITS.memberBytes)
+
+const RECORD = { partition: natural, offset: natural }
+const POSITION = { partition: natural, nextOffset: natural }
+const CLAIM = { partition: natural, fence: natural }
+const FAILURE = { delayMs: duration, reason: optional(text(Infinity)), park: flag }
+const LOG = { partition: integer(0, PARTITIONS_PER_TOPIC_MAX - 1), start: natural }
+
+const records = list(object(RECORD))
+const recordsOrAll = optional((value) => value === 'all' || records(value))
+const keys = object({ from: natural, hashes: list((hash) => hash === null || Number.isInteger(hash)) })
+const run: Check = (value) =>
+  Array.isArray(value) &&
+  value.length === 3 &&
+  value.every(natural) &&
+  value[2] > 0 &&
+  natural(value[1] + (value[2] - 1))
+const runs =
+  (recordsMax: number): Check =>
+  (value) =>
+    list(run)(value) && (value as Run[]).reduce((sum, [, , count]) => sum + count, 0) <= recordsMax
+
+/** The type demands a check for every field. An invalid `group` simply matches no group. */
+const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'group'>, Check> } = {
+  create: {
+    request,
+    topicId: text(NAME_BYTES_MAX),
+    name: text(NAME_BYTES_MAX),
+    mode: optional(oneOf(...GROUP_MODES)),
+    config: object({}),
+    partitions: partitionCount,
+    starts: list(object(POSITION)),
+  },
+  alter: {
+    request,
+    ifRevision: optional(Number.isFinite),
+    config: optional(object({})),
+    paused: flag,
+    seek: optional(list(object(POSITION))),
+  },
+  delete: { ifRevision: optional(Number.isFinite) },
+  deleteTopic: { topicId: text(NAME_BYTES_MAX) },
+  grow: { partitions: partitionCount },
+  trim: { logs: list(object(LOG)) },
+  tick: {},
+  recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
+  lease: {
+    request,
+    worker: optional(member),
+    limit: integer(1, Infinity),
+    logs: list(object({ ...LOG, end: natural, keys: optional(keys) })),
+  },
+  settle: {
+    // An open record that no delivery holds has the id 0.
+    delivery: integer(1, Number.MAX_SAFE_INTEGER),
+    runs: runs(GROUP_LIMITS.recordsPerDelivery),
+    ack: optional(runs(NAMED_RECORDS_MAX)),
+    nack: optional(list(object({ ...RECORD, ...FAILURE }))),
+    release: optional(runs(NAMED_RECORDS_MAX)),
+    rest: optional(object({ ...FAILURE, as: oneOf('done', 'failed', 'released', 'abandoned') })),
+    delayMs: duration,
+    extend: flag,
+    unlessRepeated: flag,
+  },
+  act: { request, action: oneOf(...Object.keys(RECORD_ACTIONS)), runs: runs(GROUP_LIMITS.openPerShard) },
+  unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
+  refill: { partition: natural, key: Number.isInteger, from: natural, to: natural, offsets: list(natural) },
+  join: { member, instance: request, isResumed: flag },
+  leave: {
+    members: list(object({ member, instance: request })),
+    why: oneOf('left', 'expired', 'removed', 'draining'),
+    silentMs: duration,
+  },
+  commit: {
+    member,
+    positions: optional(list(object({ ...CLAIM, ...POSITION, logStart: optional(natural) }))),
+    failed: optional(list(object({ ...CLAIM, ...RECORD, ...FAILURE, isReleased: flag }))),
+    release: optional(list(object(CLAIM))),
+    extend: optional(list(object(CLAIM))),
+    silent: optional(list(object({ ...CLAIM, endOffset: natural, isAlone: oneOf(true, false) }))),
+  },
+}
+
+export function isCommandKind(kind: string): boolean {
+  return Object.hasOwn(SHAPES, kind)
+}
+
+export function checkCommand(command: Command): Refusal | undefined {
+  const field = invalidField(SHAPES[command.kind], command)
+  if (field === undefined) return undefined
+  return {
+    error: 'invalid-field',
+    detail: `The field '${field}' of the ${command.kind} request is malformed or out of bounds.`,
+  }
+}
+
+function invalidField(shape: Shape, value: object): string | undefined {
+  for (const field in shape) if (!shape[field]!((value as Record<string, unknown>)[field])) return field
+  return undefined
+}

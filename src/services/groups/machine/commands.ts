@@ -1,0 +1,215 @@
+// The commands of a shard and their results. All are plain JSON. Names that end in `At` are shard time, in milliseconds.
+import type { AlteredGroup, Failure, Fetched, GroupChange, MemberCommit, Settlement } from '../port/groups.ts'
+import type { GroupConfig, GroupMode } from '../port/settings.ts'
+import type { GroupInfo, GroupPosition, RecordAction, RecordId } from '../port/status.ts'
+
+/** Consecutive records of one partition. */
+export type Run = readonly [partition: number, first: number, count: number]
+
+/** What the coordinator knows about the log of a consumed partition. */
+export interface LogRange {
+  readonly partition: number
+  readonly start: number
+  /** The high watermark. */
+  readonly end: number
+  /** For `order: key`: integer hashes of the keys from offset `from` on, and null for a record without a key. */
+  readonly keys?: { readonly from: number; readonly hashes: readonly (number | null)[] } | undefined
+}
+
+export interface MemberInstance {
+  readonly member: string
+  /** Drawn for each join, so that late commands of an earlier connection have no effect. */
+  readonly instance: string
+}
+
+interface ToGroup<Kind> {
+  readonly kind: Kind
+  /** The id of the group. A shard never uses an id twice. */
+  readonly group: number
+}
+
+export interface CreateCommand {
+  readonly kind: 'create'
+  /** Drawn once per call, like every `request`. It identifies repetitions. */
+  readonly request: string
+  readonly topicId: string
+  readonly name: string
+  /** Default: ordered. An existing group is returned as it is, and the caller compares its mode and config. */
+  readonly mode?: GroupMode | undefined
+  readonly config: Partial<GroupConfig>
+  readonly partitions: number
+  /** Other partitions start at 0. */
+  readonly starts: readonly GroupPosition[]
+}
+
+export interface AlterCommand extends ToGroup<'alter'>, GroupChange {
+  readonly request: string
+  /** Without it, a command that is delayed can overwrite a later change. */
+  readonly ifRevision?: number | undefined
+}
+
+export interface DeleteCommand extends ToGroup<'delete'> {
+  readonly ifRevision?: number | undefined
+}
+
+/** Works in both modes. It first applies `logs` like `grow` and `trim`. */
+export interface LeaseCommand extends ToGroup<'lease'> {
+  /** A repetition returns the records that the delivery still holds. */
+  readonly request: string
+  readonly worker?: string | undefined
+  readonly limit: number
+  /** New records come only from these partitions. */
+  readonly logs: readonly LogRange[]
+}
+
+/** Works in both modes. If a record is named twice, `nack` wins over `release`, and `release` over `ack`. */
+export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest' | 'extend' | 'delayMs'> {
+  readonly delivery: number
+  /** The records that the client received, from its token. Named records outside them are reported as lost. */
+  readonly runs: readonly Run[]
+  readonly ack?: readonly Run[] | undefined
+  readonly nack?: readonly (RecordId & Failure)[] | undefined
+  readonly release?: readonly Run[] | undefined
+  /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
+  readonly unlessRepeated?: boolean | undefined
+}
+
+/** Opens the next records of a key's backlog. */
+export interface RefillCommand extends ToGroup<'refill'> {
+  readonly partition: number
+  readonly key: number
+  /** The start of the backlog. A repetition has no effect, because that has moved. */
+  readonly from: number
+  readonly to: number
+  /** All offsets of the key from `from` up to `to`, ascending. */
+  readonly offsets: readonly number[]
+}
+
+export interface JoinCommand extends ToGroup<'join'>, MemberInstance {
+  /** The process of the previous instance is back, so its silence was no crash. */
+  readonly isResumed?: boolean | undefined
+}
+
+/** Ignores the records that the action does not apply to. The caller checks that the position of an ordered partition is a record. */
+export interface ActCommand extends ToGroup<'act'> {
+  readonly request: string
+  readonly action: RecordAction
+  readonly runs: readonly Run[]
+}
+
+/** Replaced by `act`. */
+export interface UnparkCommand extends ToGroup<'unpark'> {
+  readonly request: string
+  readonly replay?: readonly RecordId[] | 'all' | undefined
+  readonly dismiss?: readonly RecordId[] | 'all' | undefined
+}
+
+export interface LeaveCommand extends ToGroup<'leave'> {
+  readonly members: readonly MemberInstance[]
+  /**
+   * `left`: the member has stopped, so its partitions are free at once. `expired`: the same, unless a longer lease from
+   * before a change of `leaseMs` may still run. `removed`: the member may still work, so its partitions stay blocked
+   * until its lease ends or a `left` follows. `draining`: it stays until `left`, and is asked to release all partitions.
+   */
+  readonly why: 'left' | 'expired' | 'removed' | 'draining'
+  /** For `removed`: the time since the last heartbeat, which shortens the wait. */
+  readonly silentMs?: number | undefined
+}
+
+/** The caller checks that no offset is beyond the end of the log. */
+export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
+  readonly member: string
+}
+
+/** Written by an unsafe recovery. `ends` names only the partitions that it recovers. */
+export interface RecoverCommand {
+  readonly kind: 'recover'
+  readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]
+}
+
+export type GroupCommand =
+  | AlterCommand
+  | DeleteCommand
+  | LeaseCommand
+  | SettleCommand
+  | ActCommand
+  | UnparkCommand
+  | LeaveCommand
+  | CommitCommand
+  | RefillCommand
+  | JoinCommand
+  | (ToGroup<'grow'> & { readonly partitions: number })
+  | (ToGroup<'trim'> & { readonly logs: readonly Pick<LogRange, 'partition' | 'start'>[] })
+
+export type Command =
+  | GroupCommand
+  | CreateCommand
+  | RecoverCommand
+  | { readonly kind: 'deleteTopic'; readonly topicId: string }
+  | { readonly kind: 'tick' }
+
+export type WhyEmpty = NonNullable<Fetched['why']>
+
+export interface Lease {
+  /** Unique in the shard, even if `request` is used again. In ordered mode it is also the fence. */
+  readonly delivery: number
+  readonly expiresAt: number
+  readonly runs: readonly Run[]
+  /** For each run, the `seekFence` of its partition. */
+  readonly seekFences: readonly number[]
+  /** For each record, in the order of `runs`. */
+  readonly attempts: readonly number[]
+  /** The only record may be killing its workers. */
+  readonly isIsolated: boolean
+  /** An earlier command created the delivery, so another call may have handed it to the client. */
+  readonly isRepeat: boolean
+}
+
+type Empty = Record<never, never>
+
+export interface Results {
+  create: { readonly group: GroupInfo; readonly created: boolean }
+  alter: AlteredGroup
+  delete: Empty
+  deleteTopic: Empty
+  grow: Empty
+  trim: Empty
+  refill: Empty
+  tick: Empty
+  recover: Empty
+  lease: Lease | { readonly why: WhyEmpty }
+  /** `expiresAt` is set if the lease was extended. */
+  settle: {
+    readonly settled: number
+    readonly lost: readonly RecordId[]
+    readonly expiresAt: number | undefined
+  }
+  act: { readonly changed: number }
+  unpark: { readonly replayed: number; readonly dismissed: number }
+  join: Empty
+  leave: Empty
+  /** The partitions whose fence was stale. */
+  commit: { readonly fenced: readonly number[] }
+}
+
+/** The command changed nothing. The fields are those of a `SynodError`. */
+export interface Refusal {
+  readonly error:
+    | 'group-not-found'
+    | 'group-config-differs'
+    | 'etag-mismatch'
+    | 'invalid-config'
+    | 'invalid-field'
+    | 'member-fenced'
+    | 'too-many-groups'
+    | 'too-many-members'
+  readonly detail: string
+  readonly hint?: string
+  readonly facts?: { readonly field: string }
+}
+
+export type ResultOf<Kind extends Command['kind'] = Command['kind']> = Results[Kind] | Refusal
+
+export function isRefusal(result: object): result is Refusal {
+  return 'error' in result
+}

@@ -1,0 +1,198 @@
+import { defaultGroupConfig, GROUP_LIMITS, groupConfigProblem, groupSettings } from '../port/settings.ts'
+import type { GroupPosition } from '../port/status.ts'
+import type {
+  AlterCommand,
+  CreateCommand,
+  DeleteCommand,
+  LogRange,
+  RecoverCommand,
+  Refusal,
+  ResultOf,
+} from './commands.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import { groupInfo } from './queries.ts'
+import type { QueueRecords } from './queue-records.ts'
+import type { ShardState } from './shard-state.ts'
+import { newGroup, REQUESTS_REMEMBERED, sortedById, type Group, type Partition } from './state.ts'
+
+const TOMBSTONES_MAX = 100
+/** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
+const SERIALS_SKIPPED = 1_000_000_000
+
+interface Modes {
+  readonly queue: QueueRecords
+  readonly ordered: OrderedPartitions
+}
+
+/** Applies the changes that come from administrators and from the consumed topic. */
+export class GroupAdmin {
+  readonly #state: ShardState
+  readonly #modes: Modes
+
+  constructor(state: ShardState, modes: Modes) {
+    this.#state = state
+    this.#modes = modes
+  }
+
+  create(command: CreateCommand): ResultOf<'create'> {
+    const state = this.#state
+    const { request, topicId, name, mode = 'ordered', partitions, starts } = command
+    const known = state.topics.get(topicId)?.get(name)
+    if (known !== undefined) return { group: groupInfo(known), created: known.createRequest === request }
+    if (state.tombstones.includes(request))
+      return { error: 'group-not-found', detail: `Group '${name}' was deleted.` }
+    const config = groupSettings.merge(defaultGroupConfig(mode), command.config)
+    const refusal =
+      checkConfig(mode, config) ?? checkPositions(starts, partitions) ?? this.#checkLimits(command)
+    if (refusal !== undefined) return refusal
+
+    const id = ++state.serial
+    const group = newGroup({
+      id,
+      topicId,
+      name,
+      mode,
+      config,
+      createRequest: request,
+      usedAtMs: state.wallMs,
+    })
+    state.addGroup(group)
+    state.addPartitions(group, partitions)
+    for (const { partition, nextOffset } of starts) group.partitions[partition]!.next = nextOffset
+    return { group: groupInfo(group), created: true }
+  }
+
+  alter(group: Group, command: AlterCommand): ResultOf<'alter'> {
+    const refusal = group.alterRequests.includes(command.request) ? undefined : this.#change(group, command)
+    return refusal ?? { group: groupInfo(group), withinMs: this.#modes.queue.seekWaitMs(group) }
+  }
+
+  delete(group: Group, { ifRevision }: DeleteCommand): ResultOf<'delete'> {
+    const state = this.#state
+    const refusal = checkRevision(group, ifRevision)
+    if (refusal !== undefined) return refusal
+    state.tombstones = [...state.tombstones, group.createRequest].slice(-TOMBSTONES_MAX)
+    state.removeGroup(group)
+    return {}
+  }
+
+  deleteTopic(topicId: string): void {
+    for (const group of this.#state.topics.get(topicId)?.values() ?? []) this.#state.removeGroup(group)
+  }
+
+  /** Added partitions start at 0, because all their records are newer than the group. */
+  grow(group: Group, count: number): void {
+    if (count <= group.partitions.length) return
+    this.#state.addPartitions(group, count)
+    if (group.members.size > 0) this.#modes.ordered.unbalanced.add(group)
+  }
+
+  /** Adds the partitions that the group does not have yet, and counts trimmed records as lost. */
+  followLogs(group: Group, logs: readonly Pick<LogRange, 'partition' | 'start'>[]): void {
+    for (const { partition, start } of logs) {
+      this.grow(group, partition + 1)
+      this.trim(group.partitions[partition]!, start)
+    }
+  }
+
+  trim(partition: Partition, start: number): void {
+    if (start <= partition.start) return
+    const state = this.#state
+    partition.start = start
+    state.save(partition)
+    // A worker may still finish a record that it holds.
+    const lost = state.closeRecords(
+      partition,
+      (offset, record) => offset < start && record.state !== 'leased',
+    )
+    if (lost > 0) state.countLost(partition.group, lost)
+    this.#modes[partition.group.mode].skipTrimmed(partition)
+  }
+
+  /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */
+  recover({ topics }: RecoverCommand): void {
+    this.#state.serial += SERIALS_SKIPPED
+    for (const { topicId, ends } of topics) {
+      for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, Group>())) {
+        // A seek in a queue would wait for these leases.
+        if (group.mode === 'queue')
+          for (const delivery of sortedById(group.deliveries)) this.#modes.queue.expire(delivery)
+        for (const { partition: index, nextOffset } of ends) {
+          const partition = group.partitions[index]
+          if (partition !== undefined) this.#truncate(partition, nextOffset)
+        }
+      }
+    }
+  }
+
+  /**
+   * New records will reuse the offsets from `end` on. Even a group that is behind needs the seek, for its new source:
+   * otherwise an output topic could drop the outputs of those records as duplicates.
+   */
+  #truncate(partition: Partition, end: number): void {
+    partition.start = Math.min(partition.start, end)
+    this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
+  }
+
+  #change(group: Group, command: AlterCommand): Refusal | undefined {
+    const state = this.#state
+    const { request, ifRevision, paused = group.paused, seek = [] } = command
+    const config = groupSettings.merge(group.config, command.config ?? {})
+    const refusal =
+      checkRevision(group, ifRevision) ??
+      checkConfig(group.mode, config, group.config) ??
+      checkPositions(seek, group.partitions.length)
+    if (refusal !== undefined) return refusal
+
+    if (config.leaseMs < group.config.leaseMs && group.members.size > 0)
+      group.longLeaseEndsAt = Math.max(group.longLeaseEndsAt, state.now + group.config.leaseMs)
+    group.config = config
+    group.paused = paused
+    group.revision++
+    group.alterRequests = [...group.alterRequests, request].slice(-REQUESTS_REMEMBERED)
+    state.save(group)
+    state.reassigned.add(group)
+    for (const { partition: index, nextOffset } of seek) {
+      const partition = group.partitions[index]!
+      if (config.order === 'key' && nextOffset === partition.next) this.#modes.queue.skipUntried(partition)
+      this.#modes[group.mode].seek(partition, nextOffset)
+    }
+    return undefined
+  }
+
+  #checkLimits({ topicId, name, partitions }: CreateCommand): Refusal | undefined {
+    const { groups, topics, totals } = this.#state
+    const { groupsPerTopic, groupsPerShard, partitionsPerShard } = GROUP_LIMITS
+    const refuse = (limit: string): Refusal => ({
+      error: 'too-many-groups',
+      detail: `Group '${name}' cannot be created, because its shard holds at most ${limit}.`,
+    })
+    if ((topics.get(topicId)?.size ?? 0) >= groupsPerTopic)
+      return refuse(`${groupsPerTopic} groups of one topic`)
+    if (groups.size >= groupsPerShard) return refuse(`${groupsPerShard} groups`)
+    if (totals.partitions + partitions > partitionsPerShard) return refuse(`${partitionsPerShard} positions`)
+    return undefined
+  }
+}
+
+function checkConfig(...change: Parameters<typeof groupConfigProblem>): Refusal | undefined {
+  const problem = groupConfigProblem(...change)
+  return (
+    problem && {
+      error: 'invalid-config',
+      detail: problem.detail,
+      hint: problem.hint,
+      facts: { field: problem.field },
+    }
+  )
+}
+
+function checkRevision({ name, revision }: Group, expected = revision): Refusal | undefined {
+  if (expected === revision) return undefined
+  return { error: 'etag-mismatch', detail: `Group '${name}' is at revision ${revision}, not ${expected}.` }
+}
+
+function checkPositions(positions: readonly GroupPosition[], count: number): Refusal | undefined {
+  const beyond = positions.find(({ partition }) => partition >= count)
+  return beyond && { error: 'invalid-field', detail: `The group has no partition ${beyond.partition}.` }
+}

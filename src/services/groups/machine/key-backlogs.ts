@@ -1,0 +1,101 @@
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { RefillCommand } from './commands.ts'
+import { UNTRIED } from './open-records.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Backlog, Group, Partition } from './state.ts'
+
+/** The most open records that wait for one key, and the share of the group's room that they may take. */
+const WAITING_PER_KEY_MAX = 32
+const ROOM_SHARE = 1 / 100
+
+/**
+ * Keeps a busy key from filling `openMax`. Only its next few records are open. Of the others, the group remembers where
+ * they begin and how many there are, and the coordinator looks them up in the log when their turn comes.
+ */
+export class KeyBacklogs {
+  readonly #state: ShardState
+
+  constructor(state: ShardState) {
+    this.#state = state
+  }
+
+  isBusy({ records, backlogs }: Partition, key: number): boolean {
+    return records?.isKeyBusy(key) === true || backlogs?.has(key) === true
+  }
+
+  /** Puts a new record behind the earlier ones of its key. */
+  enqueue(partition: Partition, offset: number, key: number): void {
+    const state = this.#state
+    const { group, index, records, backlogs } = partition
+    const backlog = backlogs?.get(key)
+    const mayAdd =
+      group.backlogCount < GROUP_LIMITS.backlogsPerGroup &&
+      state.totals.backlogs < GROUP_LIMITS.backlogsPerShard
+    if (backlog !== undefined) {
+      backlog.count++
+      state.save(backlog)
+    } else if (mayAdd && records!.waitingCountOf(key) >= this.#waitingMax(group))
+      state.addBacklog({
+        kind: 'backlog',
+        group,
+        partition: index,
+        key,
+        from: offset,
+        count: 1,
+        wasCut: false,
+      })
+    else state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
+  }
+
+  /** How many records a refill would open. It is 0 until half of the open ones are gone, so that refills are rare. */
+  wantedCount({ group, partition, key }: Backlog): number {
+    const { records, seekTo } = group.partitions[partition]!
+    if (seekTo !== undefined || this.#state.room(group) === 0) return 0
+    const waitingMax = this.#waitingMax(group)
+    if (records?.isKeyBusy(key) !== true) return Math.max(1, waitingMax)
+    const waiting = records.waitingCountOf(key)
+    return waiting < waitingMax / 2 ? waitingMax - waiting : 0
+  }
+
+  refill(group: Group, { partition: index, key, from, to, offsets }: RefillCommand): void {
+    const state = this.#state
+    const partition = group.partitions[index]
+    const backlog = partition?.backlogs?.get(key)
+    if (partition === undefined || backlog?.from !== from) return
+    const found = offsets.filter((offset) => offset >= from && offset < partition.next)
+    const opened = found.slice(0, this.wantedCount(backlog))
+    for (const offset of opened) state.setRecord(partition, offset, { ...UNTRIED, time: state.now, key })
+    backlog.count -= opened.length
+    this.#moveTo(backlog, found[opened.length] ?? to)
+  }
+
+  /** How many records of a key were trimmed shows only when its backlog ends too early. */
+  trim({ backlogs, start }: Partition): void {
+    for (const backlog of backlogs?.values() ?? []) if (backlog.from < start) this.#moveTo(backlog, start)
+  }
+
+  /** Call it before the position moves. */
+  seek({ backlogs, next }: Partition, offset: number): void {
+    for (const backlog of backlogs?.values() ?? []) {
+      if (offset > next || offset <= backlog.from) this.#state.removeBacklog(backlog)
+      else if (offset < next) {
+        backlog.count = Math.min(backlog.count, offset - backlog.from)
+        backlog.wasCut = true
+        this.#state.save(backlog)
+      }
+    }
+  }
+
+  #moveTo(backlog: Backlog, offset: number): void {
+    const state = this.#state
+    const { group, count, wasCut } = backlog
+    backlog.from = Math.max(backlog.from, offset)
+    if (count > 0 && offset < group.partitions[backlog.partition]!.next) return state.save(backlog)
+    if (count > 0 && !wasCut) state.countLost(group, count)
+    state.removeBacklog(backlog)
+  }
+
+  #waitingMax(group: Group): number {
+    return Math.min(WAITING_PER_KEY_MAX, Math.floor(this.#state.room(group) * ROOM_SHARE))
+  }
+}

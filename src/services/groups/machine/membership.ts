@@ -1,0 +1,176 @@
+import type { Claim } from '../port/groups.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { CommitCommand, JoinCommand, LeaveCommand, MemberInstance, ResultOf } from './commands.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import { rebalance } from './rebalance.ts'
+import type { ShardState } from './shard-state.ts'
+import { sortedPartitions, type Group, type Partition } from './state.ts'
+
+const FORMER_INSTANCES_MAX = 4
+
+/** The members of ordered groups: joins, leaves and commits. Heartbeats never reach the log. */
+export class Membership {
+  readonly #state: ShardState
+  readonly #partitions: OrderedPartitions
+
+  constructor(state: ShardState, partitions: OrderedPartitions) {
+    this.#state = state
+    this.#partitions = partitions
+  }
+
+  join(
+    group: Group,
+    { member: name, instance, isResumed }: Omit<JoinCommand, 'kind' | 'group'>,
+  ): ResultOf<'join'> {
+    const state = this.#state
+    if (group.mode !== 'ordered')
+      return {
+        error: 'group-config-differs',
+        detail: `Group '${group.name}' is a queue, so it has no members.`,
+      }
+    const known = group.members.get(name)
+    if (known === undefined) return this.#add(group, name, instance)
+    if (known.instance === instance) return {}
+    if (known.former.includes(instance))
+      return {
+        error: 'member-fenced',
+        detail: `Another process has joined group '${group.name}' as '${name}'.`,
+      }
+
+    known.former = [...known.former, known.instance].slice(-FORMER_INSTANCES_MAX)
+    known.instance = instance
+    if (known.isDraining) this.#partitions.unbalanced.add(group)
+    known.isDraining = undefined
+    state.save(known)
+    state.reassigned.add(group)
+    for (const partition of sortedPartitions(known)) {
+      if (isResumed !== true) this.#partitions.countSilence(partition)
+      this.#partitions.raiseFence(partition, 'assigned')
+    }
+    return {}
+  }
+
+  leave(group: Group, { members, why, silentMs = 0 }: LeaveCommand): ResultOf<'leave'> {
+    const state = this.#state
+    if (why === 'draining') return this.#drain(group, members)
+    const stopsAt = { left: 0, expired: group.longLeaseEndsAt, removed: this.leaseEndsAt(group, silentMs) }[
+      why
+    ]
+    for (const leaving of members) {
+      const member = group.members.get(leaving.member)
+      if (member?.instance !== leaving.instance) continue
+      for (const partition of sortedPartitions(member)) {
+        if (why === 'expired') this.#partitions.countSilence(partition)
+        if (stopsAt > state.now) this.#partitions.block(partition, holderName(leaving), stopsAt)
+        else this.#partitions.free(partition)
+      }
+      state.removeMember(member)
+      this.#partitions.unbalanced.add(group)
+    }
+    if (why === 'left') {
+      const stopped = new Set<Partition['formerHolder']>(members.map(holderName))
+      for (const partition of group.partitions)
+        if (stopped.has(partition.formerHolder)) this.#partitions.free(partition)
+    }
+    return {}
+  }
+
+  commit(
+    group: Group,
+    { member, positions = [], failed = [], release = [], extend = [], silent = [] }: CommitCommand,
+  ): ResultOf<'commit'> {
+    const partitions = this.#partitions
+    const fenced = new Set<number>()
+    const claimed = (claim: Claim): Partition | undefined => {
+      const partition = this.owned(group, member, claim)
+      if (partition === undefined) fenced.add(claim.partition)
+      return partition
+    }
+    // A failure below raises the fence, which must not cancel a release in the same command.
+    const released = release.map(claimed)
+    for (const position of positions) {
+      const partition = claimed(position)
+      if (partition === undefined) continue
+      partitions.skipTo(partition, position.logStart ?? 0)
+      partitions.commit(partition, position.nextOffset)
+    }
+    for (const failure of failed) {
+      const partition = claimed(failure)
+      if (partition === undefined || failure.offset < partition.next) continue
+      partitions.commit(partition, failure.offset)
+      partitions.fail(partition, { ...failure, as: failure.isReleased === true ? 'released' : 'failed' })
+      // A repetition then has a stale fence, so the failure counts once.
+      partitions.raiseFence(partition, 'failed')
+    }
+    for (const partition of released) if (partition !== undefined) partitions.free(partition)
+    for (const partition of extend.map(claimed))
+      if (partition?.releaseBy !== undefined)
+        partitions.setReleaseBy(partition, Math.max(partition.releaseBy, this.leaseEndsAt(group)))
+    for (const { endOffset, isAlone, ...claim } of silent) {
+      const partition = claimed(claim)
+      if (partition === undefined || endOffset <= partition.next) continue
+      partition.silence = { endOffset, isAlone }
+      this.#state.save(partition)
+    }
+    return { fenced: [...fenced] }
+  }
+
+  /** Undefined if the claim is stale. */
+  owned(group: Group, member: string, claim: Claim): Partition | undefined {
+    const partition = group.partitions[claim.partition]
+    return partition?.owner === member && partition.fence === claim.fence ? partition : undefined
+  }
+
+  /** By then, a member that gets no further responses has stopped working. */
+  leaseEndsAt(group: Group, silentMs = 0): number {
+    return Math.max(this.#state.now + group.config.leaseMs - Math.floor(silentMs), group.longLeaseEndsAt)
+  }
+
+  rebalancePending(): void {
+    const { unbalanced } = this.#partitions
+    for (const group of unbalanced) {
+      rebalance(group, this.#partitions, this.leaseEndsAt(group))
+      this.#state.reassigned.add(group)
+      unbalanced.delete(group)
+    }
+  }
+
+  #drain(group: Group, members: readonly MemberInstance[]): ResultOf<'leave'> {
+    for (const { member: name, instance } of members) {
+      const member = group.members.get(name)
+      if (member?.instance !== instance) continue
+      member.isDraining = true
+      this.#state.save(member)
+      this.#partitions.unbalanced.add(group)
+    }
+    return {}
+  }
+
+  #add(group: Group, name: string, instance: string): ResultOf<'join'> {
+    const state = this.#state
+    const { membersPerGroup, membersPerShard } = GROUP_LIMITS
+    const error = 'too-many-members'
+    if (group.members.size >= membersPerGroup)
+      return { error, detail: `Group '${group.name}' has reached the limit of ${membersPerGroup} members.` }
+    if (state.totals.members >= membersPerShard)
+      return {
+        error,
+        detail: `The shard of group '${group.name}' has reached the limit of ${membersPerShard} members.`,
+      }
+    state.addMember({
+      kind: 'member',
+      group,
+      id: ++state.serial,
+      name,
+      instance,
+      former: [],
+      partitions: new Set(),
+    })
+    this.#partitions.unbalanced.add(group)
+    return {}
+  }
+}
+
+function holderName({ member, instance }: MemberInstance): string {
+  return `${member} ${instance}`
+}

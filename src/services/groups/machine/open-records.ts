@@ -1,0 +1,123 @@
+import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+
+/** A record below its partition's `next` that is not acknowledged. Records in the same state may share one object. */
+export interface OpenRecord {
+  readonly state: 'leased' | 'waiting' | 'parked'
+  /** The last delivery that held the record, or 0. */
+  readonly delivery: number
+  /** That delivery gave the record back, so it can no longer acknowledge it. After a mere expiry it still can. */
+  readonly isReturned: boolean
+  readonly attempts: number
+  /** Attempts that ended without a response, since the last one that was reported as failed. */
+  readonly expiries: number
+  /** Waiting: when it is due, in shard time. Parked: since when, in epoch milliseconds. */
+  readonly time: number
+  /** The hash of its key, with `order: key`. */
+  readonly key: number | undefined
+  /** Why the last attempt failed. */
+  readonly reason: string | undefined
+}
+
+export const UNTRIED: OpenRecord = {
+  state: 'waiting',
+  delivery: 0,
+  isReturned: false,
+  attempts: 0,
+  expiries: 0,
+  time: 0,
+  key: undefined,
+  reason: undefined,
+}
+
+/** The records of one key, without the parked ones. */
+interface Lane {
+  /** Ascending. */
+  readonly waiting: number[]
+  isLeased: boolean
+}
+
+const ascending = (a: number, b: number): number => a - b
+
+/** The open records of one partition. The indexes depend only on the records, not on the order of their changes. */
+export class OpenRecords {
+  readonly counts = { leased: 0, waiting: 0, parked: 0 }
+  /** The offsets of the waiting records that no record of their key holds up, by due time. */
+  readonly ready = new DeadlineHeap<number>(ascending)
+  readonly #records = new Map<number, OpenRecord>()
+  readonly #lanes = new Map<number, Lane>()
+
+  get byOffset(): ReadonlyMap<number, OpenRecord> {
+    return this.#records
+  }
+
+  get(offset: number): OpenRecord | undefined {
+    return this.#records.get(offset)
+  }
+
+  isKeyBusy(key: number): boolean {
+    return this.#lanes.has(key)
+  }
+
+  isKeyLeased(key: number): boolean {
+    return this.#lanes.get(key)?.isLeased ?? false
+  }
+
+  waitingCountOf(key: number): number {
+    return this.#lanes.get(key)?.waiting.length ?? 0
+  }
+
+  /** Ascending. */
+  parkedOffsets(): number[] {
+    const offsets: number[] = []
+    if (this.counts.parked === 0) return offsets
+    for (const [offset, { state }] of this.#records) if (state === 'parked') offsets.push(offset)
+    return offsets.sort(ascending)
+  }
+
+  /** Undefined removes the record. Returns its previous state. */
+  set(offset: number, record: OpenRecord | undefined): OpenRecord | undefined {
+    const old = this.#records.get(offset)
+    if (old !== undefined) this.counts[old.state]--
+    if (record === undefined) this.#records.delete(offset)
+    else {
+      this.#records.set(offset, record)
+      this.counts[record.state]++
+    }
+    const key = (record ?? old)?.key
+    if (key !== undefined) this.#updateLane(key, offset, old, record)
+    else if (record?.state === 'waiting') this.ready.set(offset, record.time)
+    else if (old?.state === 'waiting') this.ready.delete(offset)
+    return old
+  }
+
+  #updateLane(
+    key: number,
+    offset: number,
+    old: OpenRecord | undefined,
+    record: OpenRecord | undefined,
+  ): void {
+    const lane = this.#lanes.get(key) ?? { waiting: [], isLeased: false }
+    const { waiting } = lane
+    if (waiting[0] !== undefined) this.ready.delete(waiting[0])
+
+    if (old?.state === 'waiting') waiting.splice(lowerBound(waiting, offset), 1)
+    if (old?.state === 'leased') lane.isLeased = false
+    if (record?.state === 'waiting') waiting.splice(lowerBound(waiting, offset), 0, offset)
+    if (record?.state === 'leased') lane.isLeased = true
+
+    const [head] = waiting
+    if (head !== undefined && !lane.isLeased) this.ready.set(head, this.#records.get(head)!.time)
+    if (head !== undefined || lane.isLeased) this.#lanes.set(key, lane)
+    else this.#lanes.delete(key)
+  }
+}
+
+function lowerBound(sorted: readonly number[], value: number): number {
+  let low = 0
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >> 1
+    if (sorted[middle]! < value) low = middle + 1
+    else high = middle
+  }
+  return low
+}

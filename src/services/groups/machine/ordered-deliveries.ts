@@ -1,0 +1,176 @@
+import type { RecordId } from '../port/status.ts'
+import type { LeaseCommand, LogRange, Results, SettleCommand } from './commands.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import {
+  available,
+  countOutcome,
+  expiryOf,
+  inTurn,
+  leaseEndAt,
+  needsIsolation,
+  unavailable,
+  unreadCount,
+} from './policy.ts'
+import { recordsOf, verdictsOf, type Outcome, type Verdict } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Delivery, Group, Partition } from './state.ts'
+import type { Availability } from './views.ts'
+
+/** Serves the workers of an ordered group that are not members. A delivery holds one partition, and its id is the fence. */
+export class OrderedDeliveries {
+  readonly #state: ShardState
+  readonly #partitions: OrderedPartitions
+
+  constructor(state: ShardState, partitions: OrderedPartitions) {
+    this.#state = state
+    this.#partitions = partitions
+  }
+
+  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+    if (group.members.size > 0) return unavailable('owned-by-members')
+    const counts = logs.map((log) => this.leasableCount(group, log, at)).filter((count) => count > 0)
+    if (counts.length === 0) return unavailable('no-records')
+    return available(
+      counts.reduce((a, b) => a + b),
+      counts.length,
+    )
+  }
+
+  leasableCount(group: Group, log: LogRange, at: number): number {
+    if (group.members.size > 0) return 0
+    const partition = group.partitions[log.partition]
+    const isReady =
+      partition === undefined || (this.#partitions.isFree(partition) && (partition.retryAt ?? 0) <= at)
+    return isReady ? unreadCount(group, log) : 0
+  }
+
+  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
+    const state = this.#state
+    const log = inTurn(group, logs).find((each) => this.leasableCount(group, each, state.now) > 0)
+    if (log === undefined) return undefined
+    const partition = group.partitions[log.partition]!
+    const isIsolated =
+      needsIsolation(group.config, partition) || partition.next < (partition.isolateBelow ?? 0)
+    const count = isIsolated ? 1 : Math.min(limit, log.end - partition.next)
+    this.#partitions.raiseFence(partition, 'assigned')
+    partition.leaseEnd = partition.next + count
+    state.passTurn(partition)
+    const runs = [[partition.index, partition.next, count] as const]
+    const { now } = state
+    const expiresAt = leaseEndAt(group.config, now, now)
+    return {
+      kind: 'delivery',
+      group,
+      id: partition.fence,
+      request,
+      runs,
+      isIsolated,
+      leasedAt: now,
+      worker,
+      expiresAt,
+    }
+  }
+
+  held(delivery: Delivery): RecordId[] {
+    const { index, next, leaseEnd } = partitionOf(delivery)
+    return recordsOf([[index, next, leaseEnd - next]])
+  }
+
+  attempt(partition: Partition, offset: number): number {
+    return offset === partition.next ? partition.attempts + 1 : 1
+  }
+
+  settle(group: Group, command: SettleCommand): Results['settle'] {
+    const { verdicts, foreign: lost } = verdictsOf(command)
+    const delivery = this.#state.deliveryOf(group, command.delivery)
+    ackBeforeNack(verdicts)
+    const pending = verdicts.filter(
+      ({ id, isNamed }) => isNamed || !wasNamedBefore(group, command.delivery, id, delivery !== undefined),
+    )
+    let settled = 0
+    const remaining: RecordId[] = []
+    for (const { id, outcome } of pending) {
+      const partition = group.partitions[id.partition]
+      if (outcome === undefined) remaining.push(id)
+      else if (partition !== undefined && this.#settleRecord(partition, command.delivery, id.offset, outcome))
+        settled++
+      else lost.push(id)
+    }
+    this.#unblockIfFinished(group, command.delivery, verdicts)
+    const expiresAt = delivery && this.#endOrExtend(delivery, command)
+    const extendedEnd = expiresAt === undefined ? 0 : partitionOf(delivery!).leaseEnd
+    if (command.extend === true) lost.push(...remaining.filter(({ offset }) => offset >= extendedEnd))
+    return { settled, lost, expiresAt }
+  }
+
+  expire(delivery: Delivery): void {
+    const partition = partitionOf(delivery)
+    this.#partitions.fail(partition, expiryOf(delivery))
+    if (!delivery.isIsolated && needsIsolation(delivery.group.config, partition))
+      partition.isolateBelow = partition.leaseEnd
+    this.#partitions.free(partition)
+  }
+
+  /** Returns false if the outcome does not count. */
+  #settleRecord(partition: Partition, delivery: number, offset: number, outcome: Outcome): boolean {
+    if (delivery <= partition.seekFence) return false
+    const isAck = outcome.as === 'done'
+    const isCurrent = partition.fence === delivery
+    if (offset < partition.next && partition.records?.get(offset) === undefined) return true
+    if (!isCurrent) return false
+    if (offset >= partition.leaseEnd) return !isAck
+    if (isAck) {
+      // A position cannot have gaps.
+      if (offset !== partition.next) return false
+      this.#partitions.commit(partition, offset + 1)
+      return true
+    }
+    // No later record may overtake this one, so the delivery gives them all back.
+    partition.leaseEnd = offset
+    this.#state.save(partition)
+    if (!this.#state.deliveries.has(delivery)) {
+      // The expiry has already counted this attempt. The delivery only loses its right to a late ack.
+      this.#partitions.raiseFence(partition, 'failed')
+      return false
+    }
+    if (offset !== partition.next) countOutcome(partition.group, outcome)
+    else this.#partitions.fail(partition, outcome)
+    return true
+  }
+
+  /** A delivery from before a seek blocks the partition only until its worker has finished. */
+  #unblockIfFinished(group: Group, delivery: number, verdicts: readonly Verdict[]): void {
+    const last = verdicts.at(-1)
+    const partition = last && group.partitions[last.id.partition]
+    if (partition?.formerHolder !== delivery) return
+    const isFinished =
+      last?.outcome?.as === 'done' ||
+      verdicts.some(({ outcome }) => outcome?.as === 'failed') ||
+      verdicts.every(({ outcome }) => outcome !== undefined)
+    if (isFinished) this.#partitions.free(partition)
+  }
+
+  #endOrExtend(delivery: Delivery, { extend = false }: SettleCommand): number | undefined {
+    const partition = partitionOf(delivery)
+    if (partition.next >= partition.leaseEnd) this.#partitions.free(partition)
+    // Members have priority, so they wait for one lease at most.
+    else if (extend && delivery.group.members.size === 0) return this.#state.extend(delivery)
+    return undefined
+  }
+}
+
+function partitionOf({ group, runs }: Delivery): Partition {
+  return group.partitions[runs[0]![0]]!
+}
+
+/** Workers go through a delivery in order, so they have finished the records before the one that they nack. */
+function ackBeforeNack(verdicts: readonly Verdict[]): void {
+  const nacked = verdicts.findIndex(({ outcome }) => outcome?.as === 'failed')
+  for (let index = 0; index < nacked; index++) verdicts[index]!.outcome ??= { as: 'done' }
+}
+
+function wasNamedBefore(group: Group, delivery: number, id: RecordId, isLive: boolean): boolean {
+  const partition = group.partitions[id.partition]
+  if (partition?.fence !== delivery) return false
+  return id.offset === partition.leaseEnd || (isLive && id.offset < partition.next)
+}

@@ -1,0 +1,98 @@
+// Rules for leases and retries that both modes share.
+import { GROUP_LIMITS, type GroupConfig } from '../port/settings.ts'
+import type { RecordId } from '../port/status.ts'
+import type { LogRange, WhyEmpty } from './commands.ts'
+import type { Outcome } from './runs.ts'
+import type { Delivery, Group } from './state.ts'
+import type { Availability } from './views.ts'
+
+const EXPIRIES_BEFORE_ISOLATION = 2
+const JITTER = 0.25
+/** A worker that enforces `timeoutMs` itself starts its clock later. It must have stopped before the next one begins. */
+const TIMEOUT_GRACE_MS = 1_000
+
+export const EXPIRED: Outcome = {
+  as: 'abandoned',
+  reason: 'The lease expired: the worker crashed, froze or lost its connection.',
+}
+
+/** The delay before the given retry, counted from 1. The jitter keeps records that failed together from returning together. */
+export function backoffMs(
+  { retryMs, retryMaxMs }: GroupConfig,
+  retry: number,
+  { partition, offset }: RecordId,
+): number {
+  const delayMs = Math.min(Math.max(retryMs, retryMaxMs), retryMs * 2 ** Math.min(retry - 1, 30))
+  // Multiples of the golden ratio spread evenly, and are the same on every replica.
+  const spread = (Math.imul(offset + 7_919 * partition + 104_729 * retry, 0x9e3779b1) >>> 0) / 2 ** 32
+  return Math.floor(delayMs * (1 + JITTER * spread))
+}
+
+/** One expiry is usually the worker's fault. A record that keeps killing its workers must leave them time for others. */
+export function expiryDelayMs(config: GroupConfig, expiries: number, id: RecordId): number {
+  return expiries < EXPIRIES_BEFORE_ISOLATION ? 0 : backoffMs(config, expiries - 1, id)
+}
+
+/** The end of a lease that begins or is extended `now`. */
+export function leaseEndAt(config: GroupConfig, leasedAt: number, now: number): number {
+  return Math.min(now + config.leaseMs, timeoutAt(config, leasedAt))
+}
+
+/** What the end of its lease means for the records of a delivery. */
+export function expiryOf({ group: { config }, leasedAt, expiresAt }: Delivery): Outcome {
+  if (expiresAt < timeoutAt(config, leasedAt)) return EXPIRED
+  return {
+    as: 'failed',
+    reason: `The attempt took longer than the group's timeoutMs of ${config.timeoutMs}.`,
+  }
+}
+
+function timeoutAt({ timeoutMs }: GroupConfig, leasedAt: number): number {
+  return leasedAt + (timeoutMs ?? Infinity) + TIMEOUT_GRACE_MS
+}
+
+export function isExhausted({ attemptsMax }: GroupConfig, attempts: number): boolean {
+  return attemptsMax !== null && attempts >= attemptsMax
+}
+
+/** A record that may be killing its workers is leased alone, so that no other record is parked because of it. */
+export function needsIsolation(config: GroupConfig, past: { attempts: number; expiries: number }): boolean {
+  return (
+    past.expiries >= EXPIRIES_BEFORE_ISOLATION ||
+    (past.expiries > 0 && isExhausted(config, past.attempts + 1))
+  )
+}
+
+/** Cuts between characters. The result is a copy, so it does not keep a long original in memory. */
+export function storedReason({ reason }: Outcome): string | undefined {
+  if (reason === undefined) return undefined
+  const bytes = Buffer.from(reason)
+  let end = Math.min(bytes.length, GROUP_LIMITS.reasonBytes)
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end--
+  return bytes.toString('utf8', 0, end)
+}
+
+export function countOutcome({ counters }: Group, { as }: Outcome): void {
+  counters[as === 'abandoned' ? 'silent' : as]++
+}
+
+/** Round robin, from the partition whose turn it is. */
+export function inTurn({ turn, partitions }: Group, logs: readonly LogRange[]): LogRange[] {
+  const distance = ({ partition }: LogRange): number =>
+    (partition - turn + partitions.length) % partitions.length
+  return logs.toSorted((a, b) => distance(a) - distance(b))
+}
+
+/** The retained records from the group's position on. The group need not have the partition yet. */
+export function unreadCount(group: Group, { partition, start, end }: LogRange): number {
+  return Math.max(0, end - Math.max(start, group.partitions[partition]?.next ?? 0))
+}
+
+export function available(count: number, deliveries = count): Availability {
+  const records = Math.min(count, GROUP_LIMITS.recordsPerDelivery)
+  return { records, deliveries: Math.min(records, deliveries), why: undefined, retryAt: undefined }
+}
+
+export function unavailable(why: WhyEmpty, retryAt = Infinity): Availability {
+  return { records: 0, deliveries: 0, why, retryAt: retryAt === Infinity ? undefined : retryAt }
+}

@@ -1,0 +1,123 @@
+// Read-only views of a group. `at` is the coordinator's current shard time, which is newer than the last entry.
+import { termsOf } from '../port/settings.ts'
+import type { GroupInfo, GroupStatus, MemberStatus, ParkedRecord } from '../port/status.ts'
+import type { LogRange, MemberInstance } from './commands.ts'
+import { newPartition, sortedPartitions, type Group, type Partition } from './state.ts'
+import type { MemberView, PartitionView } from './views.ts'
+
+/** A seek that is still waiting already shows as the position. */
+export function groupInfo({ name, id, mode, config, paused, revision, partitions }: Group): GroupInfo {
+  const positions = partitions.map((partition) => ({
+    partition: partition.index,
+    nextOffset: partition.seekTo ?? partition.next,
+    ...(config.order === 'key' && { heldByKey: heldByKey(partition) }),
+  }))
+  return { name, id, mode, config, paused, revision, positions }
+}
+
+/** 'fenced' if another instance has replaced this one, and 'gone' if the group does not know it. */
+export function memberView(
+  group: Group,
+  { member, instance }: MemberInstance,
+  at: number,
+): MemberView | 'fenced' | 'gone' {
+  const known = group.members.get(member)
+  if (known?.instance !== instance) return known?.former.includes(instance) === true ? 'fenced' : 'gone'
+  const partitions = sortedPartitions(known).map((partition) => ({
+    partition: partition.index,
+    fence: partition.fence,
+    nextOffset: partition.next,
+    attempt: partition.attempts + 1,
+    isolateBelow: partition.isolateBelow,
+    seekFence: partition.seekFence,
+    cause: partition.cause,
+    releaseInMs: releaseInMs(partition, at),
+    releaseBy: partition.releaseBy,
+    isBackingOff: partition.retryAt !== undefined,
+  }))
+  return { paused: group.paused, ...termsOf(group.config), partitions }
+}
+
+/** The oldest member comes first. */
+export function memberPartitions(group: Group): Omit<MemberStatus, 'leased' | 'heardMs'>[] {
+  return [...group.members.values()]
+    .sort((a, b) => a.id - b.id)
+    .map((member) => ({
+      member: member.name,
+      partitions: sortedPartitions(member).map(({ index }) => index),
+    }))
+}
+
+/** Visits each open record of the partition. The group need not have the partition yet. */
+export function partitionView(
+  group: Group,
+  index: number,
+  log: Pick<LogRange, 'start' | 'end'> | undefined,
+  at: number,
+): PartitionView {
+  const partition = group.partitions[index] ?? newPartition(group, index)
+  const { next, records, attempts, reason } = partition
+  const start = Math.max(partition.start, log?.start ?? 0)
+  let oldestOffset = Math.max(next, start)
+  let lag = Math.max(0, (log?.end ?? 0) - oldestOffset)
+  for (const [offset, { state }] of records?.byOffset ?? []) {
+    if (state === 'parked' || offset < start) continue
+    lag++
+    oldestOffset = Math.min(oldestOffset, offset)
+  }
+  for (const { from, count } of partition.backlogs?.values() ?? []) {
+    lag += count
+    oldestOffset = Math.min(oldestOffset, Math.max(from, start))
+  }
+  const { leased = 0, waiting = 0, parked = 0 } = records?.counts ?? {}
+  const hasOrderedLease =
+    partition.leaseEnd > next && [...group.deliveries.values()].some(({ id }) => id === partition.fence)
+  return {
+    partition: index,
+    nextOffset: next,
+    highWatermark: log?.end,
+    lag: log && lag,
+    oldestOffset: lag > 0 ? oldestOffset : undefined,
+    owner: partition.owner,
+    releaseInMs: group.mode === 'ordered' ? releaseInMs(partition, at) : undefined,
+    stuck: attempts > 0 ? { attempts, reason } : undefined,
+    leased: hasOrderedLease ? partition.leaseEnd - next : leased,
+    waiting,
+    parked,
+  }
+}
+
+/** Sorted by partition, then by offset. */
+export function parkedRecords(group: Group, limit: number): ParkedRecord[] {
+  const page: ParkedRecord[] = []
+  for (const { index, records } of group.partitions) {
+    for (const offset of records?.parkedOffsets() ?? []) {
+      if (page.length >= limit) return page
+      const { attempts, reason, time } = records!.get(offset)!
+      page.push({ partition: index, offset, attempts, reason, parkedAtMs: time })
+    }
+  }
+  return page
+}
+
+/** The most frequent kind of open record. `key` means that they wait for another record of their key. */
+export function largestBacklog(group: Group): GroupStatus['blockedBy'] {
+  const counts = { leased: 0, waiting: 0, parked: group.parked, key: group.backlogCount }
+  for (const { records } of group.partitions) {
+    if (records === undefined) continue
+    counts.leased += records.counts.leased
+    counts.waiting += records.ready.size
+    counts.key += records.counts.waiting - records.ready.size
+  }
+  return (['parked', 'key', 'waiting', 'leased'] as const).reduce((a, b) => (counts[b] > counts[a] ? b : a))
+}
+
+function heldByKey({ records, backlogs }: Partition): number {
+  let count = records === undefined ? 0 : records.counts.waiting - records.ready.size
+  for (const backlog of backlogs?.values() ?? []) count += backlog.count
+  return count
+}
+
+function releaseInMs({ releaseBy }: Partition, at: number): number | undefined {
+  return releaseBy === undefined ? undefined : Math.max(0, Math.floor(releaseBy - at))
+}

@@ -1,0 +1,179 @@
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { LeaseCommand, LogRange, Run } from './commands.ts'
+import type { KeyBacklogs } from './key-backlogs.ts'
+import { UNTRIED, type OpenRecord } from './open-records.ts'
+import { available, inTurn, leaseEndAt, needsIsolation, unavailable, unreadCount } from './policy.ts'
+import { appendToRuns } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Delivery, Group, Partition } from './state.ts'
+import type { Availability } from './views.ts'
+
+/** Other groups make room in a full shard, which does not show as a change of the blocked group. */
+const FULL_SHARD_POLL_MS = 1_000
+/** Unused time that `ratePerSecond` makes up for, because workers do not ask at exact moments. */
+const RATE_SLACK_MS = 100
+/** An attempt that is due exactly now must not be lost to floating-point error. */
+const ROUNDING = 0.01
+
+/** A delivery while its records are chosen. */
+interface Draft {
+  readonly id: number
+  readonly runs: Run[]
+  remaining: number
+  count: number
+  isIsolated: boolean
+}
+
+/** Chooses the records that a worker of a queue gets: retries that are due, and new records. */
+export class QueueLeases {
+  readonly #state: ShardState
+  readonly #backlogs: KeyBacklogs
+
+  constructor(state: ShardState, backlogs: KeyBacklogs) {
+    this.#state = state
+    this.#backlogs = backlogs
+  }
+
+  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+    let due = 0
+    let retryAt = Infinity
+    for (const partition of group.partitions) {
+      const first = firstDueAt(partition)
+      retryAt = Math.min(retryAt, first)
+      if (first <= at) due += partition.records!.ready.countDue(at, GROUP_LIMITS.recordsPerDelivery - due)
+    }
+    let unread = 0
+    let fresh = 0
+    for (const log of logs) {
+      const partition = group.partitions[log.partition]
+      const count = partition?.seekTo === undefined ? unreadCount(group, log) : 0
+      unread += count
+      if (count === 0) continue
+      // The lease will drop trimmed records, which may make room.
+      const mayGetRoom = partition?.records !== undefined && log.start > partition.start
+      fresh += Math.min(count, this.#state.roomForNew(group, partition) || Number(mayGetRoom))
+    }
+    const count = due + Math.min(fresh, this.#state.room(group) || 1)
+    const allowed = allowedCount(group, at)
+    if (count > 0 && allowed > 0) return available(Math.min(count, allowed))
+    if (count > 0) return unavailable('limited', group.rateAt > at ? Math.ceil(group.rateAt) : Infinity)
+    if (unread === 0) return unavailable('no-records', retryAt)
+    const isShardFull = this.#state.room(group) < group.config.openMax - group.open
+    return unavailable('open-full', isShardFull ? Math.min(retryAt, at + FULL_SHARD_POLL_MS) : retryAt)
+  }
+
+  lease(group: Group, { request, worker, limit, logs }: LeaseCommand): Delivery | undefined {
+    const state = this.#state
+    const { now } = state
+    const wanted = Math.min(limit, allowedCount(group, now))
+    const draft: Draft = { id: state.serial + 1, runs: [], remaining: wanted, count: 0, isIsolated: false }
+    if (!group.isNewFirst) this.#addRetries(draft, group)
+    const retryCount = draft.count
+    for (const log of inTurn(group, logs)) this.#addNew(draft, group.partitions[log.partition]!, log)
+    const hasNew = draft.count > retryCount
+    if (group.isNewFirst) this.#addRetries(draft, group)
+    const { runs, count, isIsolated } = draft
+    if (count === 0) return undefined
+    // Otherwise records that keep coming back could occupy all workers.
+    const isNewFirst = !hasNew && draft.remaining === 0
+    if (isNewFirst !== group.isNewFirst || group.config.ratePerSecond !== null) state.save(group)
+    group.isNewFirst = isNewFirst
+    if (group.config.ratePerSecond !== null)
+      group.rateAt = rateStartAt(group, now) + count * intervalMs(group)
+    const expiresAt = leaseEndAt(group.config, now, now)
+    return {
+      kind: 'delivery',
+      group,
+      id: ++state.serial,
+      request,
+      runs,
+      isIsolated,
+      leasedAt: now,
+      worker,
+      expiresAt,
+    }
+  }
+
+  #addRetries(draft: Draft, group: Group): void {
+    const state = this.#state
+    const candidates = group.partitions.filter((partition) => firstDueAt(partition) <= state.now)
+    while (candidates.length > 0 && draft.remaining > 0) {
+      const partition = candidates.reduce((a, b) => (firstDueAt(b) < firstDueAt(a) ? b : a))
+      if (firstDueAt(partition) > state.now) return
+      const offset = partition.records!.ready.first!
+      const record = partition.records!.get(offset)!
+      if (needsIsolation(group.config, record)) {
+        // It stays first in line for the next lease.
+        if (draft.runs.length > 0) return
+        draft.isIsolated = true
+        draft.remaining = 1
+      }
+      if (!add(draft, partition, offset)) return
+      state.setRecord(partition, offset, leased(record, draft))
+    }
+  }
+
+  #addNew(draft: Draft, partition: Partition, { end, keys }: LogRange): void {
+    if (partition.seekTo !== undefined) return
+    const state = this.#state
+    const { group, next: first } = partition
+    const keyless = leased(UNTRIED, draft)
+    let offset = first
+    for (; offset < end && draft.remaining > 0 && state.roomForNew(group, partition) > 0; offset++) {
+      // The position may have moved since the coordinator read the keys.
+      const key = group.config.order === 'key' ? keys?.hashes[offset - keys.from] : null
+      if (key === undefined) break
+      if (key !== null && this.#backlogs.isBusy(partition, key))
+        this.#backlogs.enqueue(partition, offset, key)
+      else if (add(draft, partition, offset))
+        state.setRecord(partition, offset, key === null ? keyless : { ...keyless, key })
+      else break
+    }
+    if (offset === first) return
+    partition.next = offset
+    state.save(partition)
+    state.passTurn(partition)
+  }
+}
+
+/** How many more records `concurrencyMax` and `ratePerSecond` allow. */
+function allowedCount(group: Group, at: number): number {
+  const { concurrencyMax, ratePerSecond } = group.config
+  const free = concurrencyMax === null ? Infinity : concurrencyMax - group.leased
+  const due =
+    ratePerSecond === null
+      ? Infinity
+      : Math.floor((at - rateStartAt(group, at)) / intervalMs(group) + ROUNDING) + 1
+  return Math.max(0, Math.min(free, due))
+}
+
+function intervalMs({ config }: Group): number {
+  return 1_000 / config.ratePerSecond!
+}
+
+/** The slack covers only whole attempts, so a low rate keeps its distances exactly. */
+function rateStartAt(group: Group, at: number): number {
+  return Math.max(group.rateAt, at - RATE_SLACK_MS + (RATE_SLACK_MS % intervalMs(group)))
+}
+
+function firstDueAt({ records, seekTo }: Partition): number {
+  return (seekTo === undefined ? records?.ready.firstMs : undefined) ?? Infinity
+}
+
+function add(draft: Draft, partition: Partition, offset: number): boolean {
+  const fits = appendToRuns(draft.runs, partition.index, offset, GROUP_LIMITS.runsPerDelivery)
+  draft.remaining = fits ? draft.remaining - 1 : 0
+  draft.count += Number(fits)
+  return fits
+}
+
+function leased(record: OpenRecord, { id }: Draft): OpenRecord {
+  return {
+    ...record,
+    state: 'leased',
+    delivery: id,
+    isReturned: false,
+    attempts: record.attempts + 1,
+    time: 0,
+  }
+}

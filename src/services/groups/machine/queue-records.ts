@@ -1,0 +1,307 @@
+import type { RecordId } from '../port/status.ts'
+import type { Results, SettleCommand } from './commands.ts'
+import type { KeyBacklogs } from './key-backlogs.ts'
+import type { OpenRecord } from './open-records.ts'
+import {
+  backoffMs,
+  countOutcome,
+  expiryDelayMs,
+  expiryOf,
+  isExhausted,
+  leaseEndAt,
+  storedReason,
+} from './policy.ts'
+import { recordsOf, toRuns, verdictsOf, type Outcome } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Delivery, Group, Partition } from './state.ts'
+
+/** Decides what happens to the leased records of a queue: acks, nacks, releases, expiries and seeks. */
+export class QueueRecords {
+  readonly #state: ShardState
+  readonly #backlogs: KeyBacklogs
+
+  constructor(state: ShardState, backlogs: KeyBacklogs) {
+    this.#state = state
+    this.#backlogs = backlogs
+  }
+
+  held({ group, id, runs }: Delivery): RecordId[] {
+    return recordsOf(runs).filter((record) => isLeasedTo(find(group, record), id))
+  }
+
+  attempt(partition: Partition, offset: number): number {
+    return partition.records!.get(offset)!.attempts
+  }
+
+  settle(group: Group, command: SettleCommand): Results['settle'] {
+    const delivery = this.#state.deliveryOf(group, command.delivery)
+    const { verdicts, foreign: lost } = verdictsOf(command)
+    const remaining: RecordId[] = []
+    let settled = 0
+    for (const { id, outcome, isNamed } of verdicts) {
+      const record = find(group, id)
+      // While a delivery exists, only its own settlements and operators take records from it.
+      const wasNamedBefore =
+        delivery === undefined
+          ? record?.delivery === command.delivery && record.isReturned
+          : !isLeasedTo(record, delivery.id) && !wasTaken(delivery, id)
+      if (!isNamed && wasNamedBefore) continue
+      if (outcome === undefined) remaining.push(id)
+      else if (this.settleRecord(group, command.delivery, id, outcome)) settled++
+      else lost.push(id)
+    }
+    if (delivery !== undefined) this.#afterReturns(delivery)
+    if (command.extend !== true) return { settled, lost, expiresAt: undefined }
+    const expiresAt = this.extend(group, command, remaining)
+    for (const id of remaining)
+      if (!isLeasedTo(find(group, id), command.delivery) || isSought(group, id)) lost.push(id)
+    return { settled, lost, expiresAt }
+  }
+
+  /** Returns false if the delivery has lost the record. A repetition returns true again. */
+  settleRecord(
+    group: Group,
+    delivery: number,
+    { partition: index, offset }: RecordId,
+    outcome: Outcome,
+  ): boolean {
+    const partition = group.partitions[index]
+    if (partition === undefined) return false
+    const record = partition.records?.get(offset)
+    if (record === undefined) return offset < partition.next && delivery > partition.seekFence
+    if (record.delivery !== delivery) return false
+    if (record.isReturned) return outcome.as !== 'done'
+    if (outcome.as === 'done') {
+      countOutcome(group, outcome)
+      this.#state.setRecord(partition, offset, undefined)
+      return true
+    }
+    if (record.state === 'leased') this.retry(partition, offset, { ...record, isReturned: true }, outcome)
+    // The expiry has already counted this attempt. The delivery only loses its right to a late ack.
+    else this.#state.setRecord(partition, offset, { ...record, delivery: 0 })
+    return record.state === 'leased'
+  }
+
+  /** Returns the new end of the lease, unless the delivery has no record left to work on. */
+  extend(group: Group, { delivery: id }: SettleCommand, remaining: readonly RecordId[]): number | undefined {
+    const state = this.#state
+    const delivery = state.deliveryOf(group, id)
+    if (delivery !== undefined)
+      return this.held(delivery).some((record) => !isSought(group, record))
+        ? state.extend(delivery)
+        : undefined
+    // The worker was only late. Its work would be thrown away, although no other worker has begun it.
+    const runs = toRuns(remaining.filter((record) => this.#revive(group, id, record)))
+    if (runs.length === 0) return undefined
+    const { now } = state
+    const expiresAt = leaseEndAt(group.config, now, now)
+    const request = `revived ${id}`
+    state.addDelivery({
+      kind: 'delivery',
+      group,
+      id,
+      request,
+      runs,
+      isIsolated: false,
+      leasedAt: now,
+      worker: undefined,
+      expiresAt,
+      wasRepeated: true,
+    })
+    return expiresAt
+  }
+
+  expire(delivery: Delivery): void {
+    const { group } = delivery
+    const outcome = expiryOf(delivery)
+    for (const id of this.held(delivery))
+      this.retry(group.partitions[id.partition]!, id.offset, find(group, id)!, outcome)
+    this.#afterReturns(delivery)
+  }
+
+  /** Parks those of the records that are waiting or leased, and counts them. A worker that finishes one can still acknowledge it. */
+  park(group: Group, records: readonly RecordId[]): number {
+    const state = this.#state
+    const taken = new Map<Delivery, RecordId[]>()
+    let count = 0
+    for (const id of records) {
+      const record = find(group, id)
+      if (record === undefined || record.state === 'parked') continue
+      count++
+      const partition = group.partitions[id.partition]!
+      const isTrimmed = id.offset < partition.start
+      // Without an expiry, no extension revives the record.
+      state.setRecord(
+        partition,
+        id.offset,
+        isTrimmed ? undefined : { ...record, state: 'parked', time: state.wallMs, expiries: 0 },
+      )
+      if (isTrimmed) state.countLost(group, 1)
+      if (record.state !== 'leased') continue
+      const delivery = state.deliveries.get(record.delivery)!
+      if (!taken.has(delivery)) taken.set(delivery, recordsOf(delivery.taken ?? []))
+      taken.get(delivery)!.push(id)
+    }
+    for (const [delivery, ids] of taken) {
+      delivery.taken = toRuns(ids)
+      state.save(delivery)
+    }
+    for (const delivery of taken.keys()) this.#afterReturns(delivery)
+    return count
+  }
+
+  /** Ends an unsuccessful lease of a record. */
+  retry(partition: Partition, offset: number, record: OpenRecord, outcome: Outcome): void {
+    const state = this.#state
+    const { group } = partition
+    const set = (change: Partial<OpenRecord>): void =>
+      state.setRecord(partition, offset, { ...record, ...change })
+    countOutcome(group, outcome)
+    if (offset < partition.start) {
+      state.setRecord(partition, offset, undefined)
+      return state.countLost(group, 1)
+    }
+    if (outcome.as === 'released')
+      return set({
+        state: 'waiting',
+        time: state.now + (outcome.delayMs ?? 0),
+        attempts: record.attempts - 1,
+      })
+    const past = {
+      reason: storedReason(outcome),
+      expiries: outcome.as === 'abandoned' ? record.expiries + 1 : 0,
+    }
+    if (outcome.park === true || isExhausted(group.config, record.attempts))
+      return set({ ...past, state: 'parked', time: state.wallMs })
+    const id = { partition: partition.index, offset }
+    const delayMs =
+      outcome.as === 'abandoned'
+        ? expiryDelayMs(group.config, past.expiries, id)
+        : (outcome.delayMs ?? backoffMs(group.config, record.attempts, id))
+    set({ ...past, state: 'waiting', time: state.now + delayMs })
+  }
+
+  /**
+   * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that are not
+   * parked. The seek waits for the leases that it ends. Otherwise two workers could hold the same record.
+   */
+  seek(partition: Partition, offset: number): void {
+    partition.seekTo = offset
+    partition.releaseBy = undefined
+    for (const { expiresAt } of this.#soughtDeliveries(partition))
+      partition.releaseBy = Math.max(partition.releaseBy ?? 0, expiresAt)
+    if (partition.releaseBy === undefined) this.finishSeek(partition)
+    else this.#state.save(partition)
+  }
+
+  /** The position runs ahead of the records that wait for their key. A seek to it means to skip them, like all earlier new ones. */
+  skipUntried(partition: Partition): void {
+    this.#backlogs.seek(partition, Infinity)
+    this.#state.closeRecords(
+      partition,
+      (_, { state, key, attempts }) => state === 'waiting' && key !== undefined && attempts === 0,
+    )
+  }
+
+  /** A delivery that also has other records is still extended, so the seek takes its records away at `releaseBy`. */
+  finishSeek(partition: Partition): void {
+    const state = this.#state
+    const { group, index, seekTo } = partition
+    if (seekTo === undefined) return
+    const deliveries = this.#soughtDeliveries(partition)
+    state.closeRecords(
+      partition,
+      (offset, record) =>
+        offset >= seekTo || (record.state !== 'parked' && isSought(group, { partition: index, offset })),
+    )
+    this.#backlogs.seek(partition, seekTo)
+    Object.assign(partition, {
+      next: seekTo,
+      seekTo: undefined,
+      releaseBy: undefined,
+      seekFence: ++state.serial,
+    })
+    this.skipTrimmed(partition)
+    state.save(partition)
+    for (const delivery of deliveries) if (this.held(delivery).length === 0) state.removeDelivery(delivery)
+  }
+
+  /** The time until every waiting seek has taken effect. */
+  seekWaitMs({ mode, partitions }: Group): number {
+    const { now } = this.#state
+    return mode === 'queue' ? Math.max(0, ...partitions.map(({ releaseBy = now }) => releaseBy - now)) : 0
+  }
+
+  skipTrimmed(partition: Partition): void {
+    this.#backlogs.trim(partition)
+    if (partition.next >= partition.start) return
+    this.#state.countLost(partition.group, partition.start - partition.next)
+    partition.next = partition.start
+    this.#state.save(partition)
+  }
+
+  /** Undoes the expiry of a record that no other delivery has had since. */
+  #revive(group: Group, delivery: number, id: RecordId): boolean {
+    const partition = group.partitions[id.partition]
+    const record = find(group, id)
+    if (partition === undefined || record?.delivery !== delivery || record.isReturned) return false
+    // A time limit leaves no expiry behind.
+    if (record.state === 'leased' || record.expiries === 0 || isSought(group, id)) return false
+    if (group.leased >= (group.config.concurrencyMax ?? Infinity)) return false
+    // A parked record has let the later ones of its key pass.
+    if (record.key !== undefined && (record.state === 'parked' || partition.records!.isKeyLeased(record.key)))
+      return false
+    this.#state.setRecord(partition, id.offset, {
+      ...record,
+      state: 'leased',
+      time: 0,
+      expiries: record.expiries - 1,
+    })
+    return true
+  }
+
+  /** Removes a delivery that holds nothing, and finishes the seeks that waited only for its records. */
+  #afterReturns(delivery: Delivery): void {
+    const { group, runs } = delivery
+    if (this.held(delivery).length === 0) this.#state.removeDelivery(delivery)
+    for (const [index] of runs) {
+      const partition = group.partitions[index]
+      if (partition?.seekTo !== undefined && !hasSoughtLease(partition)) this.finishSeek(partition)
+    }
+  }
+
+  #soughtDeliveries(partition: Partition): Set<Delivery> {
+    const { group, index, records } = partition
+    const deliveries = new Set<Delivery>()
+    for (const [offset, { state, delivery }] of records?.byOffset ?? [])
+      if (state === 'leased' && isSought(group, { partition: index, offset }))
+        deliveries.add(this.#state.deliveries.get(delivery)!)
+    return deliveries
+  }
+}
+
+function find(group: Group, { partition, offset }: RecordId): OpenRecord | undefined {
+  return group.partitions[partition]?.records?.get(offset)
+}
+
+function wasTaken({ taken = [] }: Delivery, { partition, offset }: RecordId): boolean {
+  return taken.some(
+    ([index, first, count]) => index === partition && offset >= first && offset < first + count,
+  )
+}
+
+function isLeasedTo(record: OpenRecord | undefined, delivery: number): boolean {
+  return record?.state === 'leased' && record.delivery === delivery
+}
+
+/** Whether a waiting seek will skip the record, or make it new again. */
+function isSought(group: Group, { partition, offset }: RecordId): boolean {
+  const { seekTo, next } = group.partitions[partition]!
+  return seekTo !== undefined && (offset >= seekTo || seekTo > next)
+}
+
+function hasSoughtLease({ group, index, records }: Partition): boolean {
+  for (const [offset, { state }] of records?.byOffset ?? [])
+    if (state === 'leased' && isSought(group, { partition: index, offset })) return true
+  return false
+}

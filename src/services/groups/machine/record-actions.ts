@@ -1,0 +1,103 @@
+import type { RecordAction, RecordId } from '../port/status.ts'
+import type { ActCommand, Refusal, ResultOf, Results, UnparkCommand } from './commands.ts'
+import { UNTRIED } from './open-records.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import { parkedRecords } from './queries.ts'
+import type { QueueRecords } from './queue-records.ts'
+import { recordsOf } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import { REQUESTS_REMEMBERED, type Group, type Partition } from './state.ts'
+
+const NO_REPLAY: Refusal = {
+  error: 'invalid-field',
+  detail: 'An ordered group cannot replay parked records, because they would be out of order.',
+  hint: 'Dismiss them, or seek back.',
+}
+const NO_ROOM: Refusal = {
+  error: 'invalid-field',
+  detail: 'The group has no room to park these records.',
+  hint: 'Dismiss parked records, or raise openMax.',
+}
+
+/** Applies what an operator does to single records. An action changes no record but those that it names. */
+export class RecordActions {
+  readonly #state: ShardState
+  readonly #queue: QueueRecords
+  readonly #ordered: OrderedPartitions
+
+  constructor(state: ShardState, queue: QueueRecords, ordered: OrderedPartitions) {
+    this.#state = state
+    this.#queue = queue
+    this.#ordered = ordered
+  }
+
+  act(group: Group, { request, action, runs }: ActCommand): ResultOf<'act'> {
+    return this.#once(group, request, () => {
+      const records = recordsOf(runs)
+      return this.#refusal(group, action, records) ?? { changed: this.#applyTo(group, action, records) }
+    })
+  }
+
+  /** Only older logs contain this command. */
+  unpark(group: Group, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
+    const apply = (action: RecordAction, chosen: readonly RecordId[] | 'all') =>
+      this.#applyTo(group, action, chosen === 'all' ? parkedRecords(group, Infinity) : chosen)
+    if (group.mode === 'ordered' && replay.length > 0) return NO_REPLAY
+    return this.#once(group, request, () => ({
+      replayed: apply('replay', replay),
+      dismissed: apply('dismiss', dismiss),
+    }))
+  }
+
+  /** A repetition must not reach a record that has meanwhile returned to the same state. */
+  #once<Result extends Results['act' | 'unpark']>(
+    group: Group,
+    request: string,
+    run: () => Result | Refusal,
+  ) {
+    const repeated = group.actRequests.find(([known]) => known === request)
+    if (repeated !== undefined) return repeated[1] as Result
+    const result = run()
+    if ('error' in result) return result
+    group.actRequests = [...group.actRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
+    this.#state.save(group)
+    return result
+  }
+
+  #refusal(group: Group, action: RecordAction, records: readonly RecordId[]): Refusal | undefined {
+    if (group.mode === 'queue') return undefined
+    if (action !== 'park') return action === 'replay' ? NO_REPLAY : undefined
+    return atPositions(group, records).size > this.#state.room(group) ? NO_ROOM : undefined
+  }
+
+  #applyTo(group: Group, action: RecordAction, records: readonly RecordId[]): number {
+    if (group.mode === 'queue' && action === 'park') return this.#queue.park(group, records)
+    let count = 0
+    if (group.mode === 'ordered' && action !== 'dismiss') {
+      for (const partition of atPositions(group, records))
+        if (action === 'park' ? this.#ordered.park(partition) : this.#ordered.retryNow(partition)) count++
+      return count
+    }
+    const { now } = this.#state
+    for (const { partition: index, offset } of records) {
+      const partition = group.partitions[index]
+      const record = partition?.records?.get(offset)
+      if (partition === undefined || record?.state !== (action === 'retry' ? 'waiting' : 'parked')) continue
+      count++
+      if (action === 'dismiss') this.#state.setRecord(partition, offset, undefined)
+      else if (action === 'replay')
+        this.#state.setRecord(partition, offset, { ...UNTRIED, time: now, key: record.key })
+      else if (record.time > now) this.#state.setRecord(partition, offset, { ...record, time: now })
+    }
+    return count
+  }
+}
+
+/** The ordered partitions whose next record is among these. */
+function atPositions({ partitions }: Group, records: readonly RecordId[]): Set<Partition> {
+  return new Set(
+    records.flatMap(({ partition, offset }) =>
+      partitions[partition]?.next === offset ? partitions[partition] : [],
+    ),
+  )
+}

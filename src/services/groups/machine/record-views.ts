@@ -1,0 +1,99 @@
+// The unfinished records of a group, as an operator sees them. `at` is the coordinator's current shard time.
+import type { RecordState, UnfinishedRecord } from '../port/status.ts'
+import type { OpenRecord } from './open-records.ts'
+import type { Delivery, Group, Partition } from './state.ts'
+
+export interface Moment {
+  readonly at: number
+  /** The same moment in epoch milliseconds. */
+  readonly wallMs: number
+  /** The high watermark of a partition, if it is known. */
+  readonly endOf: (partition: number) => number | undefined
+}
+
+/**
+ * Visits the records in one state, in no particular order. `stored` is undefined for the record at the position of an
+ * ordered partition, which is not an open record.
+ */
+export function visitRecords(
+  group: Group,
+  state: RecordState,
+  moment: Moment,
+  visit: (record: UnfinishedRecord, stored: OpenRecord | undefined) => void,
+): void {
+  const deliveries = new Map(Array.from(group.deliveries.values(), (each) => [each.id, each]))
+  for (const partition of group.partitions) {
+    if (group.mode === 'ordered' && state !== 'parked') {
+      const record = atPosition(partition, deliveries.get(partition.fence), moment)
+      if (record?.state === state) visit(record, undefined)
+    } else if ((partition.records?.counts[state] ?? 0) > 0) {
+      for (const [offset, stored] of partition.records!.byOffset)
+        if (stored.state === state)
+          visit(viewOf(partition, offset, stored, deliveries.get(stored.delivery), moment), stored)
+    }
+  }
+}
+
+function viewOf(
+  { index: partition, records }: Partition,
+  offset: number,
+  { state, attempts, reason, time }: OpenRecord,
+  delivery: Delivery | undefined,
+  moment: Moment,
+): UnfinishedRecord {
+  if (state === 'parked') return { partition, offset, state, attempts, reason, parkedAtMs: time }
+  if (state === 'leased') {
+    const { id, worker: holder, leasedAt } = delivery!
+    return {
+      partition,
+      offset,
+      state,
+      attempts,
+      reason,
+      delivery: id,
+      holder,
+      leasedAtMs: wallOf(leasedAt, moment),
+    }
+  }
+  const isHeldByKey = records!.ready.get(offset) === undefined
+  return {
+    partition,
+    offset,
+    state,
+    attempts,
+    reason,
+    dueAtMs: isHeldByKey ? undefined : wallOf(time, moment),
+  }
+}
+
+/** Undefined if no worker has tried the record. A member commits only positions, so the start of its work is unknown. */
+function atPosition(
+  { group, index: partition, next: offset, owner, attempts, reason, retryAt }: Partition,
+  delivery: Delivery | undefined,
+  moment: Moment,
+): UnfinishedRecord | undefined {
+  const running = { partition, offset, state: 'leased', attempts: attempts + 1, reason } as const
+  if (delivery !== undefined)
+    return {
+      ...running,
+      delivery: delivery.id,
+      holder: delivery.worker,
+      leasedAtMs: wallOf(delivery.leasedAt, moment),
+    }
+  const isSent = owner !== undefined && retryAt === undefined && !group.paused
+  if (isSent && (attempts > 0 || offset < (moment.endOf(partition) ?? 0)))
+    return { ...running, holder: owner }
+  if (attempts === 0 && retryAt === undefined) return undefined
+  return {
+    partition,
+    offset,
+    state: 'waiting',
+    attempts,
+    reason,
+    dueAtMs: wallOf(retryAt ?? moment.at, moment),
+  }
+}
+
+function wallOf(shardTime: number, { at, wallMs }: Moment): number {
+  return Math.round(wallMs + shardTime - at)
+}

@@ -1,0 +1,221 @@
+// The stored form of a shard. A key is a letter followed by numbers, and a value is a JSON array.
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import type { Row } from '../../../replication/replica/state-machine.ts'
+import { unknownFeature } from '../../../base/feature-level.ts'
+import { defaultGroupConfig, groupSettings } from '../port/settings.ts'
+import type { OpenRecord } from './open-records.ts'
+import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
+import {
+  newGroup,
+  sortedById,
+  type Backlog,
+  type Delivery,
+  type Entity,
+  type Group,
+  type Member,
+  type Partition,
+} from './state.ts'
+
+/** In the order of a restore, in which a row needs only the ones before it. */
+const PREFIX = {
+  shard: 's',
+  tombstones: 't',
+  group: 'g',
+  member: 'm',
+  partition: 'p',
+  delivery: 'd',
+  chunk: 'r',
+  backlog: 'b',
+} as const
+
+/** The order is stored on disk: add fields only at the end. */
+// prettier-ignore
+const FIELDS = {
+  shard: ['now', 'serial'] satisfies (keyof ShardState)[],
+  group: ['id', 'topicId', 'name', 'mode', 'createRequest', 'config', 'paused', 'revision', 'alterRequests',
+    'actRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt', 'isNewFirst', 'rateAt'] satisfies (keyof Group)[],
+  member: ['id', 'name', 'instance', 'former', 'isDraining'] satisfies (keyof Member)[],
+  partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
+    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow', 'silence'] satisfies (keyof Partition)[],
+  delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated', 'leasedAt',
+    'worker', 'taken'] satisfies (keyof Delivery)[],
+  backlog: ['partition', 'key', 'from', 'count', 'wasCut'] satisfies (keyof Backlog)[],
+  record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
+    'reason'] satisfies (keyof OpenRecord)[],
+}
+
+type Values = readonly unknown[]
+/** Consecutive records in the same state. A chunk is a list of them. */
+type Span = [first: number, count: number, record: Values]
+type Records = ReadonlyMap<number, OpenRecord>
+
+export class ShardRows {
+  readonly #state: ShardState
+  #stored: Pick<ShardState, 'now' | 'serial' | 'tombstones'>
+
+  /** Loads the rows, in any order, into an empty state. */
+  constructor(state: ShardState, rows: readonly Row[]) {
+    const order: string[] = Object.values(PREFIX)
+    const parsed = rows
+      .map(parseRow)
+      .sort((a, b) => order.indexOf(a.prefix) - order.indexOf(b.prefix) || a.chunk - b.chunk)
+    for (const each of parsed) load(state, each)
+    this.#state = state
+    this.#stored = markClean(state)
+  }
+
+  takeChanged(): Row[] {
+    const state = this.#state
+    const { now, serial, tombstones } = this.#stored
+    const rows: Row[] = []
+    if (state.now !== now || state.serial !== serial) rows.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
+    if (state.tombstones !== tombstones) rows.push(row(PREFIX.tombstones, state.tombstones))
+    // A revived delivery or a new backlog can have the key of a removed one, which it follows in this map.
+    const latest = new Map(Array.from(state.dirty, ([entity, exists]) => [keyOf(entity), exists && entity]))
+    for (const [key, entity] of latest)
+      rows.push(row(key, entity ? pack(entity, FIELDS[entity.kind]) : undefined))
+    for (const [partition, chunks] of state.dirtyChunks)
+      for (const chunk of chunks) rows.push(chunkRow(partition, partition.records?.byOffset, chunk))
+    this.#stored = markClean(state)
+    return rows
+  }
+
+  /** Copies the fields now, and encodes them when the caller iterates. Equal states give the same rows in the same order. */
+  all(): Iterable<Row> {
+    const state = this.#state
+    const head: Row[] = []
+    if (state.now > 0 || state.serial > 0) head.push(row(PREFIX.shard, pack(state, FIELDS.shard)))
+    if (state.tombstones.length > 0) head.push(row(PREFIX.tombstones, state.tombstones))
+    const entities: [Entity, Values][] = []
+    const open: [Partition, Records][] = []
+    for (const group of sortedById(state.groups)) {
+      for (const entity of [
+        group,
+        ...group.partitions,
+        ...sortedById(group.members),
+        ...sortedById(group.deliveries),
+        ...group.partitions.flatMap(({ backlogs }) =>
+          [...(backlogs?.values() ?? [])].sort((a, b) => a.key - b.key),
+        ),
+      ])
+        entities.push([entity, pack(entity, FIELDS[entity.kind])])
+      for (const partition of group.partitions)
+        if (partition.records !== undefined) open.push([partition, new Map(partition.records.byOffset)])
+    }
+    return {
+      *[Symbol.iterator]() {
+        yield* head
+        for (const [entity, values] of entities) yield row(keyOf(entity), values)
+        for (const [partition, records] of open) {
+          const chunks = new Set(Array.from(records.keys(), (offset) => Math.floor(offset / CHUNK_OFFSETS)))
+          for (const chunk of [...chunks].sort((a, b) => a - b)) yield chunkRow(partition, records, chunk)
+        }
+      },
+    }
+  }
+}
+
+function markClean({ dirty, dirtyChunks, now, serial, tombstones }: ShardState) {
+  dirty.clear()
+  dirtyChunks.clear()
+  return { now, serial, tombstones }
+}
+
+function keyOf(entity: Entity): string {
+  if (entity.kind === 'group') return `${PREFIX.group}${entity.id}`
+  if (entity.kind === 'backlog')
+    return `${PREFIX.backlog}${entity.group.id}/${entity.partition}/${entity.key}`
+  return `${PREFIX[entity.kind]}${entity.group.id}/${entity.kind === 'partition' ? entity.index : entity.id}`
+}
+
+function row(key: string, values: Values | undefined): Row {
+  return { key: Buffer.from(key), value: values && Buffer.from(JSON.stringify(values)) }
+}
+
+function chunkRow({ group, index }: Partition, records: Records | undefined, chunk: number): Row {
+  const spans: Span[] = []
+  let previous: OpenRecord | undefined
+  for (let step = 0; step < CHUNK_OFFSETS; step++) {
+    const offset = chunk * CHUNK_OFFSETS + step
+    const record = records?.get(offset)
+    if (record !== undefined && previous !== undefined && isSame(record, previous)) spans.at(-1)![1]++
+    else if (record !== undefined) spans.push([offset, 1, pack(record, FIELDS.record)])
+    previous = record
+  }
+  return row(`${PREFIX.chunk}${group.id}/${index}/${chunk}`, spans.length > 0 ? spans : undefined)
+}
+
+function isSame(a: OpenRecord, b: OpenRecord): boolean {
+  return a === b || FIELDS.record.every((field) => a[field] === b[field])
+}
+
+function pack(source: object, fields: readonly string[]): Values {
+  const values = fields.map((field) => (source as Record<string, unknown>)[field])
+  while (values.at(-1) === undefined) values.pop()
+  return values
+}
+
+/** JSON has turned undefined into null. */
+function unpack<T>(values: Values, fields: readonly string[]): T {
+  const result: Record<string, unknown> = {}
+  for (const [index, field] of fields.entries()) result[field] = values[index] ?? undefined
+  return result as T
+}
+
+function parseRow({ key, value }: Row) {
+  const text = asBuffer(key).toString()
+  const [groupId = 0, index = 0, chunk = 0] = text.slice(1).split('/').map(Number)
+  return { prefix: text.charAt(0), groupId, index, chunk, value: asBuffer(value!) }
+}
+
+function load(state: ShardState, { prefix, groupId, index, value }: ReturnType<typeof parseRow>): void {
+  const values = JSON.parse(value.toString()) as Values
+  const group = state.groups.get(groupId)!
+  switch (prefix) {
+    case PREFIX.shard:
+      Object.assign(state, unpack(values, FIELDS.shard))
+      return
+    case PREFIX.tombstones:
+      state.tombstones = values as string[]
+      return
+    case PREFIX.group: {
+      // An earlier version may have stored fewer fields and settings.
+      const fields = unpack<Group>(values, FIELDS.group.slice(0, values.length))
+      const config = groupSettings.merge(defaultGroupConfig(fields.mode), fields.config)
+      return state.addGroup(Object.assign(newGroup(fields), fields, { config }))
+    }
+    case PREFIX.member:
+      return state.addMember({
+        ...unpack<Member>(values, FIELDS.member),
+        kind: 'member',
+        group,
+        partitions: new Set(),
+      })
+    case PREFIX.partition: {
+      if (index >= group.partitions.length) state.addPartitions(group, index + 1)
+      const partition = Object.assign(group.partitions[index]!, unpack<Partition>(values, FIELDS.partition))
+      if (partition.owner !== undefined) group.members.get(partition.owner)!.partitions.add(partition)
+      return state.save(partition)
+    }
+    case PREFIX.delivery: {
+      const fields = unpack<Delivery>(values, FIELDS.delivery)
+      return state.addDelivery({
+        ...fields,
+        leasedAt: fields.leasedAt ?? fields.expiresAt,
+        kind: 'delivery',
+        group,
+      })
+    }
+    case PREFIX.backlog:
+      return state.addBacklog({ ...unpack<Backlog>(values, FIELDS.backlog), kind: 'backlog', group })
+    case PREFIX.chunk:
+      for (const [first, count, packed] of values as Span[]) {
+        const record = unpack<OpenRecord>(packed, FIELDS.record)
+        for (let step = 0; step < count; step++)
+          state.setRecord(group.partitions[index]!, first + step, record)
+      }
+      return
+    default:
+      throw unknownFeature(`the consumer group row '${prefix}'`)
+  }
+}

@@ -1,0 +1,268 @@
+import {
+  ENTRY_KIND,
+  type Entry,
+  type Row,
+  type StateMachine,
+} from '../../../replication/replica/state-machine.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import type { GroupStatus } from '../port/status.ts'
+import { checkCommand } from './command-checks.ts'
+import {
+  isRefusal,
+  type Command,
+  type GroupCommand,
+  type Lease,
+  type LeaseCommand,
+  type LogRange,
+  type ResultOf,
+  type Run,
+  type SettleCommand,
+} from './commands.ts'
+import { decodeEntry } from './entry-codec.ts'
+import { GroupAdmin } from './group-admin.ts'
+import { KeyBacklogs } from './key-backlogs.ts'
+import { Membership } from './membership.ts'
+import { OrderedDeliveries } from './ordered-deliveries.ts'
+import { OrderedPartitions } from './ordered-partitions.ts'
+import { isExhausted, unavailable } from './policy.ts'
+import { largestBacklog } from './queries.ts'
+import { QueueLeases } from './queue-leases.ts'
+import { QueueRecords } from './queue-records.ts'
+import { RecordActions } from './record-actions.ts'
+import { ShardRows } from './rows.ts'
+import { appendToRuns } from './runs.ts'
+import { ShardState } from './shard-state.ts'
+import type { Backlog, Delivery, Group } from './state.ts'
+import type { Availability } from './views.ts'
+
+export interface AppliedEntry {
+  readonly commands: readonly Command[]
+  /** One for each command. */
+  readonly results: readonly ResultOf[]
+  /** The groups that a command or a deadline changed, including deleted ones. */
+  readonly changed: ReadonlySet<Group>
+  /** Those of them whose members may see something new, apart from positions. */
+  readonly reassigned: ReadonlySet<Group>
+}
+
+const NO_COMMANDS: AppliedEntry = { commands: [], results: [], changed: new Set(), reassigned: new Set() }
+const COMMANDS_OF_CONSUMERS = new Set<Command['kind']>(['lease', 'settle', 'join', 'commit'])
+/** A finer `usedAtMs` would rewrite the group's row with every entry. */
+const USED_AT_STEP_MS = 1_000
+
+function assemble(stored: readonly Row[]) {
+  const state = new ShardState()
+  const backlogs = new KeyBacklogs(state)
+  const queue = new QueueRecords(state, backlogs)
+  const partitions = new OrderedPartitions(state)
+  const ordered = new OrderedDeliveries(state, partitions)
+  return {
+    state,
+    partitions,
+    backlogs,
+    rows: new ShardRows(state, stored),
+    admin: new GroupAdmin(state, { queue, ordered: partitions }),
+    actions: new RecordActions(state, queue, partitions),
+    membership: new Membership(state, partitions),
+    leases: { queue: new QueueLeases(state, backlogs), ordered },
+    deliveries: { queue, ordered },
+  }
+}
+
+/** The replicated state of the consumer groups of one shard. See DESIGN.md. */
+export class ShardMachine implements StateMachine<AppliedEntry> {
+  #parts = assemble([])
+
+  /** The shard time of the last entry, in milliseconds. */
+  get now(): number {
+    return this.#parts.state.now
+  }
+
+  /** The shard time at which a `tick` will change something. Retries in a queue need none: see `availability`. */
+  get nextDeadline(): number | undefined {
+    return this.#parts.state.deadlines.firstMs
+  }
+
+  group(id: number): Group | undefined {
+    return this.#parts.state.groups.get(id)
+  }
+
+  find(topicId: string, name: string): Group | undefined {
+    return this.#parts.state.topics.get(topicId)?.get(name)
+  }
+
+  /** In no particular order. */
+  groups(topicId?: string): Group[] {
+    const { groups, topics } = this.#parts.state
+    return [...((topicId === undefined ? groups : topics.get(topicId))?.values() ?? [])]
+  }
+
+  topicIds(): string[] {
+    return [...this.#parts.state.topics.keys()]
+  }
+
+  /** Predicts a lease at shard time `at`. It ignores keys, and leases that no entry has expired yet. */
+  availability(group: Group, logs: readonly LogRange[], at: number): Availability {
+    if (group.paused) return unavailable('paused')
+    return this.#parts.leases[group.mode].availability(group, logs, Math.max(Math.floor(at), this.now))
+  }
+
+  /** How many records a `refill` would open. */
+  wantedCount(backlog: Backlog): number {
+    return this.#parts.backlogs.wantedCount(backlog)
+  }
+
+  /** Whether the group may open a new record of this partition. */
+  hasRoom(group: Group, partition: number): boolean {
+    return this.#parts.state.roomForNew(group, group.partitions[partition]) > 0
+  }
+
+  blockedBy(group: Group): GroupStatus['blockedBy'] {
+    const { state } = this.#parts
+    if (group.partitions.every((partition) => state.roomForNew(group, partition) > 0)) return undefined
+    // An ordered group needs room only to park a failing record.
+    if (
+      group.mode === 'ordered' &&
+      !group.partitions.some(({ attempts }) => isExhausted(group.config, attempts))
+    )
+      return undefined
+    return state.room(group) < group.config.openMax - group.open ? 'shard' : largestBacklog(group)
+  }
+
+  /** Throws `IncompatibleVersionError` for an entry of a newer version, before it changes anything. */
+  apply({ kind, body }: Pick<Entry, 'kind' | 'body'>): AppliedEntry {
+    if (kind !== ENTRY_KIND.DATA) return NO_COMMANDS
+    const { at, wallMs, commands } = decodeEntry(body)
+    const { state } = this.#parts
+    state.changed = new Set()
+    state.reassigned = new Set()
+    state.now = Math.max(state.now, at)
+    state.wallMs = wallMs
+    this.#expire()
+    const results = commands.map((command) => checkCommand(command) ?? this.#execute(command))
+    return { commands, results, changed: state.changed, reassigned: state.reassigned }
+  }
+
+  takeRows(): readonly Row[] {
+    return this.#parts.rows.takeChanged()
+  }
+
+  allRows(): Iterable<Row> {
+    return this.#parts.rows.all()
+  }
+
+  /** Replaces every `Group` object. */
+  restore(rows: readonly Row[]): void {
+    this.#parts = assemble(rows)
+  }
+
+  #expire(): void {
+    const { state, deliveries, partitions, membership } = this.#parts
+    for (const due of state.deadlines.takeDue(state.now)) {
+      if (due.kind === 'delivery') deliveries[due.group.mode].expire(due)
+      else if (due.group.mode === 'queue') deliveries.queue.finishSeek(due)
+      else partitions.deadlinePassed(due)
+    }
+    membership.rebalancePending()
+  }
+
+  #execute(command: Command): ResultOf {
+    const { state, admin, membership } = this.#parts
+    if (command.kind === 'tick') return {}
+    if (command.kind === 'create') return admin.create(command)
+    if (command.kind === 'deleteTopic') {
+      admin.deleteTopic(command.topicId)
+      return {}
+    }
+    if (command.kind === 'recover') {
+      admin.recover(command)
+      membership.rebalancePending()
+      return {}
+    }
+    const group = state.groups.get(command.group)
+    if (group === undefined) return { error: 'group-not-found', detail: 'The group was deleted.' }
+    const result = this.#executeIn(group, command)
+    membership.rebalancePending()
+    const isUse = COMMANDS_OF_CONSUMERS.has(command.kind) && !isRefusal(result)
+    if (isUse && Math.abs(state.wallMs - group.usedAtMs) >= USED_AT_STEP_MS) {
+      group.usedAtMs = state.wallMs
+      state.save(group)
+    }
+    return result
+  }
+
+  #executeIn(group: Group, command: GroupCommand): ResultOf {
+    const { admin, membership, backlogs } = this.#parts
+    switch (command.kind) {
+      case 'lease':
+        return this.#lease(group, command)
+      case 'settle':
+        return this.#settle(group, command)
+      case 'join':
+        return membership.join(group, command)
+      case 'leave':
+        return membership.leave(group, command)
+      case 'commit':
+        return membership.commit(group, command)
+      case 'alter':
+        return admin.alter(group, command)
+      case 'delete':
+        return admin.delete(group, command)
+      case 'unpark':
+        return this.#parts.actions.unpark(group, command)
+      case 'act':
+        return this.#parts.actions.act(group, command)
+      case 'refill':
+        backlogs.refill(group, command)
+        return {}
+      case 'grow':
+        admin.grow(group, command.partitions)
+        return {}
+      case 'trim':
+        admin.followLogs(group, command.logs)
+        return {}
+    }
+  }
+
+  #settle(group: Group, command: SettleCommand): ResultOf<'settle'> {
+    const { state, deliveries } = this.#parts
+    if (command.unlessRepeated === true) {
+      // An expired delivery no longer shows whether it was repeated.
+      const delivery = state.deliveryOf(group, command.delivery)
+      if (delivery === undefined || delivery.wasRepeated)
+        return { settled: 0, lost: [], expiresAt: undefined }
+    }
+    return deliveries[group.mode].settle(group, command)
+  }
+
+  #lease(group: Group, command: LeaseCommand): ResultOf<'lease'> {
+    const { state, admin, leases } = this.#parts
+    const known = group.deliveries.get(command.request)
+    if (known !== undefined) {
+      known.wasRepeated = true
+      state.save(known)
+      return this.#describe(known, true)
+    }
+    admin.followLogs(group, command.logs)
+    const limit = Math.min(command.limit, GROUP_LIMITS.recordsPerDelivery)
+    const delivery = group.paused ? undefined : leases[group.mode].lease(group, { ...command, limit })
+    if (delivery === undefined)
+      return { why: this.availability(group, command.logs, state.now).why ?? 'no-records' }
+    state.addDelivery(delivery)
+    return this.#describe(delivery, false)
+  }
+
+  #describe(delivery: Delivery, isRepeat: boolean): Lease {
+    const { group, id, expiresAt, isIsolated } = delivery
+    const rules = this.#parts.deliveries[group.mode]
+    const runs: Run[] = []
+    const attempts: number[] = []
+    for (const { partition, offset } of rules.held(delivery)) {
+      // Earlier settlements can split a delivery into more runs than a token holds.
+      if (!appendToRuns(runs, partition, offset, GROUP_LIMITS.runsPerDelivery)) break
+      attempts.push(rules.attempt(group.partitions[partition]!, offset))
+    }
+    const seekFences = runs.map(([partition]) => group.partitions[partition]!.seekFence)
+    return { delivery: id, expiresAt, runs, seekFences, attempts, isIsolated, isRepeat }
+  }
+}

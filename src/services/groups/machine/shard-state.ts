@@ -1,0 +1,229 @@
+import { DeadlineHeap } from '../../../replication/replica/deadline-heap.ts'
+import { GROUP_LIMITS } from '../port/settings.ts'
+import { OpenRecords, type OpenRecord } from './open-records.ts'
+import { leaseEndAt } from './policy.ts'
+import {
+  newPartition,
+  type Backlog,
+  type Delivery,
+  type Entity,
+  type Group,
+  type Member,
+  type Partition,
+} from './state.ts'
+
+/** The open records of this many offsets share a row. It is part of the stored format. */
+export const CHUNK_OFFSETS = 32
+
+/** The last tenth of a shard's open records is for groups that have few, so that large backlogs do not stop them. */
+const OPEN_UNRESERVED = GROUP_LIMITS.openPerShard * 0.9
+const OPEN_OF_SMALL_GROUP = 100
+
+/** Replicas must handle equal deadlines in the same order, however their heaps were built. */
+function compareTimed(a: Delivery | Partition, b: Delivery | Partition): number {
+  if (a.kind === 'delivery') return b.kind === 'delivery' ? a.id - b.id : -1
+  return b.kind === 'delivery' ? 1 : a.group.id - b.group.id || a.index - b.index
+}
+
+/** Holds the groups of a shard. It keeps indexes, totals and deadlines in step with them, and notes what changed. */
+export class ShardState {
+  now = 0
+  /** The leader's wall clock at the current entry. No rule depends on it. */
+  wallMs = 0
+  /** The last id or fence. */
+  serial = 0
+  /** The create requests of the most recently deleted groups. */
+  tombstones: readonly string[] = []
+
+  readonly groups = new Map<number, Group>()
+  /** By topic id and name. */
+  readonly topics = new Map<string, Map<string, Group>>()
+  readonly deliveries = new Map<number, Delivery>()
+  readonly deadlines = new DeadlineHeap(compareTimed)
+  readonly totals = { open: 0, members: 0, partitions: 0, backlogs: 0 }
+
+  /** Rows to write (true) or to delete (false). */
+  readonly dirty = new Map<Entity, boolean>()
+  readonly dirtyChunks = new Map<Partition, Set<number>>()
+  /** Of the current entry: see `AppliedEntry`. */
+  changed = new Set<Group>()
+  reassigned = new Set<Group>()
+
+  /** Must follow every change of a stored field. */
+  save(entity: Entity): void {
+    this.#markDirty(entity, true)
+    if (entity.kind === 'delivery') this.deadlines.set(entity, entity.expiresAt)
+    if (entity.kind !== 'partition') return
+    const dueAt = Math.min(entity.releaseBy ?? Infinity, entity.retryAt ?? Infinity)
+    if (dueAt === Infinity) this.deadlines.delete(entity)
+    else this.deadlines.set(entity, dueAt)
+  }
+
+  addGroup(group: Group): void {
+    this.groups.set(group.id, group)
+    const named = this.topics.get(group.topicId) ?? new Map<string, Group>()
+    this.topics.set(group.topicId, named.set(group.name, group))
+    this.save(group)
+  }
+
+  removeGroup(group: Group): void {
+    for (const delivery of group.deliveries.values()) this.removeDelivery(delivery)
+    for (const member of group.members.values()) this.removeMember(member)
+    for (const partition of group.partitions) {
+      this.#clearRecords(partition)
+      for (const backlog of partition.backlogs?.values() ?? []) this.removeBacklog(backlog)
+      this.deadlines.delete(partition)
+      this.#markDirty(partition, false)
+    }
+    this.totals.partitions -= group.partitions.length
+    this.groups.delete(group.id)
+    const named = this.topics.get(group.topicId)!
+    named.delete(group.name)
+    if (named.size === 0) this.topics.delete(group.topicId)
+    group.isDeleted = true
+    this.#markDirty(group, false)
+    this.reassigned.add(group)
+  }
+
+  /** Adds partitions until there are `count`. */
+  addPartitions(group: Group, count: number): void {
+    const { length } = group.partitions
+    const added = Array.from({ length: count - length }, (_, index) => newPartition(group, length + index))
+    group.partitions = group.partitions.concat(added)
+    this.totals.partitions += added.length
+    for (const partition of added) this.save(partition)
+  }
+
+  addMember(member: Member): void {
+    member.group.members.set(member.name, member)
+    this.totals.members++
+    this.save(member)
+  }
+
+  removeMember(member: Member): void {
+    member.group.members.delete(member.name)
+    this.totals.members--
+    this.#markDirty(member, false)
+  }
+
+  addDelivery(delivery: Delivery): void {
+    this.deliveries.set(delivery.id, delivery)
+    delivery.group.deliveries.set(delivery.request, delivery)
+    this.save(delivery)
+  }
+
+  removeDelivery(delivery: Delivery): void {
+    this.deliveries.delete(delivery.id)
+    delivery.group.deliveries.delete(delivery.request)
+    this.deadlines.delete(delivery)
+    this.#markDirty(delivery, false)
+  }
+
+  addBacklog(backlog: Backlog): void {
+    const { group, key } = backlog
+    const partition = group.partitions[backlog.partition]!
+    partition.backlogs = (partition.backlogs ?? new Map<number, Backlog>()).set(key, backlog)
+    group.backlogCount++
+    this.totals.backlogs++
+    this.save(backlog)
+  }
+
+  removeBacklog(backlog: Backlog): void {
+    const { group, key } = backlog
+    const partition = group.partitions[backlog.partition]!
+    partition.backlogs!.delete(key)
+    if (partition.backlogs!.size === 0) partition.backlogs = undefined
+    group.backlogCount--
+    this.totals.backlogs--
+    this.#markDirty(backlog, false)
+  }
+
+  deliveryOf(group: Group, id: number): Delivery | undefined {
+    const delivery = this.deliveries.get(id)
+    return delivery?.group === group ? delivery : undefined
+  }
+
+  /** Returns the new end of the lease. A lowered `leaseMs` never brings it closer. */
+  extend(delivery: Delivery): number {
+    const { expiresAt, group, leasedAt } = delivery
+    delivery.expiresAt = Math.max(expiresAt, leaseEndAt(group.config, leasedAt, this.now))
+    this.save(delivery)
+    return delivery.expiresAt
+  }
+
+  /** Undefined closes the record. */
+  setRecord(partition: Partition, offset: number, record: OpenRecord | undefined): void {
+    const { group } = partition
+    const records = (partition.records ??= new OpenRecords())
+    const old = records.set(offset, record)
+    if (records.byOffset.size === 0) partition.records = undefined
+
+    const opened = Number(record !== undefined) - Number(old !== undefined)
+    group.open += opened
+    this.totals.open += opened
+    group.leased += Number(record?.state === 'leased') - Number(old?.state === 'leased')
+    group.parked += Number(record?.state === 'parked') - Number(old?.state === 'parked')
+    this.#markChunk(partition, offset)
+  }
+
+  /** Returns how many records it closed. Going backwards avoids shifting the lane of a key. */
+  closeRecords(partition: Partition, isChosen: (offset: number, record: OpenRecord) => boolean): number {
+    const chosen = [...(partition.records?.byOffset ?? [])].filter((entry) => isChosen(...entry)).reverse()
+    for (const [offset] of chosen) this.setRecord(partition, offset, undefined)
+    return chosen.length
+  }
+
+  #clearRecords(partition: Partition): void {
+    const { group, records } = partition
+    if (records === undefined) return
+    for (const offset of records.byOffset.keys()) this.#markChunk(partition, offset)
+    group.open -= records.byOffset.size
+    this.totals.open -= records.byOffset.size
+    group.leased -= records.counts.leased
+    group.parked -= records.counts.parked
+    partition.records = undefined
+  }
+
+  /** How many more records the group may open. */
+  room({ open, config }: Group): number {
+    const share = Math.max(OPEN_UNRESERVED - this.totals.open, OPEN_OF_SMALL_GROUP - open)
+    return Math.max(0, Math.min(config.openMax - open, share, GROUP_LIMITS.openPerShard - this.totals.open))
+  }
+
+  /**
+   * Each backlog keeps a place for its next record, which new records would otherwise always take. The last tenth of
+   * `openMax` is for the partitions that have less than their share, so that one whose records all fail cannot stop them.
+   */
+  roomForNew(group: Group, partition: Partition | undefined): number {
+    const { config, partitions, backlogCount } = group
+    const room = this.room(group) - backlogCount
+    const ownRoom = Math.ceil(config.openMax / partitions.length) - (partition?.records?.byOffset.size ?? 0)
+    const sharedRoom = Math.ceil(config.openMax * 0.9) - group.open
+    return Math.max(0, Math.min(room, Math.max(ownRoom, sharedRoom)))
+  }
+
+  countLost(group: Group, count: number): void {
+    group.lost += count
+    this.save(group)
+  }
+
+  /** The next lease begins after this partition. */
+  passTurn({ group, index }: Partition): void {
+    const turn = (index + 1) % group.partitions.length
+    if (turn === group.turn) return
+    group.turn = turn
+    this.save(group)
+  }
+
+  #markDirty(entity: Entity, exists: boolean): void {
+    this.dirty.set(entity, exists)
+    this.changed.add(entity.kind === 'group' ? entity : entity.group)
+  }
+
+  #markChunk(partition: Partition, offset: number): void {
+    let chunks = this.dirtyChunks.get(partition)
+    if (chunks === undefined) this.dirtyChunks.set(partition, (chunks = new Set()))
+    chunks.add(Math.floor(offset / CHUNK_OFFSETS))
+    this.changed.add(partition.group)
+  }
+}

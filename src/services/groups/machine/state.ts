@@ -1,0 +1,205 @@
+// The state of a group. Only the machine changes it. Names that end in `At` or `By` are shard time, and `AtMs` is epoch time.
+// A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
+import type { Silence } from '../port/groups.ts'
+import type { GroupConfig, GroupMode } from '../port/settings.ts'
+import type { Results, Run } from './commands.ts'
+import type { OpenRecords } from './open-records.ts'
+import type { FenceCause, GroupCounters } from './views.ts'
+
+/** A repetition arrives within seconds, so a short memory is enough. */
+export const REQUESTS_REMEMBERED = 8
+
+export interface Group {
+  readonly kind: 'group'
+  readonly id: number
+  readonly topicId: string
+  readonly name: string
+  readonly mode: GroupMode
+  readonly createRequest: string
+  config: GroupConfig
+  paused: boolean
+  revision: number
+  /** The most recent changes, to recognise repetitions. */
+  alterRequests: readonly string[]
+  actRequests: readonly (readonly [request: string, result: Results['act' | 'unpark']])[]
+  /** Records that were trimmed before they were acknowledged. */
+  lost: number
+  /** The partition that the next lease tries first. */
+  turn: number
+  usedAtMs: number
+  /** Until then, a member may rely on the lease that it got before `leaseMs` was lowered. */
+  longLeaseEndsAt: number
+  /** Retries filled the last lease, so the next one begins with new records. */
+  isNewFirst: boolean
+  /** With `ratePerSecond`: when the next attempt may begin. */
+  rateAt: number
+
+  // The remaining fields are not part of the group's row.
+  partitions: readonly Partition[]
+  readonly members: Map<string, Member>
+  /** By request. */
+  readonly deliveries: Map<string, Delivery>
+  open: number
+  leased: number
+  parked: number
+  backlogCount: number
+  isDeleted: boolean
+  readonly counters: GroupCounters
+}
+
+export interface Partition {
+  readonly kind: 'partition'
+  readonly group: Group
+  readonly index: number
+  /** Ordered: the committed position. Queue: the first offset that was never opened. */
+  next: number
+  /** The start of the log, as last reported. */
+  start: number
+  /** The serial number of the last seek, or 0. Deliveries with a lower id are from before it. */
+  seekFence: number
+  /** Queue: the target of a seek that waits for leases to end. */
+  seekTo: number | undefined
+  /** Undefined if there are none. An ordered partition has only parked ones. */
+  records: OpenRecords | undefined
+  /** By key. Undefined if there are none. */
+  backlogs: Map<number, Backlog> | undefined
+  /** Ordered: the partition becomes free then, unless it is released earlier. Queue: the seek stops waiting then. */
+  releaseBy: number | undefined
+
+  // The remaining fields are for ordered mode.
+  fence: number
+  cause: FenceCause
+  /** The name of a member. A delivery holds the partition if its id is the fence. */
+  owner: string | undefined
+  /** The instance or delivery that has lost the partition, but may work on it until `releaseBy`. */
+  formerHolder: string | number | undefined
+  /** The delivery with the current fence may acknowledge offsets below this, even after it expired. */
+  leaseEnd: number
+  /** Failed attempts of the record at `next`, including expiries. */
+  attempts: number
+  expiries: number
+  /** The end of the records whose holders kept falling silent. Any of them may be the cause, so each is delivered alone. */
+  isolateBelow: number | undefined
+  reason: string | undefined
+  retryAt: number | undefined
+  /** The owner has fallen silent, but it may still return. */
+  silence: Silence | undefined
+}
+
+/** The records of one key between `from` and the partition's `next`, none of which is open yet. See key-backlogs.ts. */
+export interface Backlog {
+  readonly kind: 'backlog'
+  readonly group: Group
+  readonly partition: number
+  readonly key: number
+  from: number
+  /** After a trim or a seek, this can be too high. */
+  count: number
+  /** A seek has made some of the counted records new again, so missing ones are not lost. */
+  wasCut: boolean
+}
+
+export interface Member {
+  readonly kind: 'member'
+  readonly group: Group
+  /** A serial number, so it also orders members by age. */
+  readonly id: number
+  readonly name: string
+  instance: string
+  /** The last instances that were replaced. */
+  former: readonly string[]
+  /** It is stopping, so its share of the partitions is 0. */
+  isDraining?: true | undefined
+  /** Derived from `Partition.owner`. */
+  readonly partitions: Set<Partition>
+}
+
+/** Records under one lease. It exists while it holds at least one. */
+export interface Delivery {
+  readonly kind: 'delivery'
+  readonly group: Group
+  readonly id: number
+  readonly request: string
+  /** As first leased. */
+  readonly runs: readonly Run[]
+  readonly isIsolated: boolean
+  readonly leasedAt: number
+  /** A name for operators. */
+  readonly worker: string | undefined
+  expiresAt: number
+  /** Its lease command came again, so more than one call may have handed it to the client. */
+  wasRepeated?: true | undefined
+  /** The records that an operator took away. The worker still counts them as its own. */
+  taken?: readonly Run[] | undefined
+}
+
+/** Each has a row of its own. */
+export type Entity = Group | Partition | Member | Delivery | Backlog
+
+export function newGroup(
+  fields: Pick<Group, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
+): Group {
+  return {
+    kind: 'group',
+    id: fields.id,
+    topicId: fields.topicId,
+    name: fields.name,
+    mode: fields.mode,
+    createRequest: fields.createRequest,
+    config: fields.config,
+    paused: false,
+    revision: 1,
+    alterRequests: [],
+    actRequests: [],
+    lost: 0,
+    turn: 0,
+    usedAtMs: fields.usedAtMs,
+    longLeaseEndsAt: 0,
+    isNewFirst: false,
+    rateAt: 0,
+    partitions: [],
+    members: new Map(),
+    deliveries: new Map(),
+    open: 0,
+    leased: 0,
+    parked: 0,
+    backlogCount: 0,
+    isDeleted: false,
+    counters: { done: 0, failed: 0, silent: 0, released: 0, moves: 0 },
+  }
+}
+
+export function newPartition(group: Group, index: number): Partition {
+  return {
+    kind: 'partition',
+    group,
+    index,
+    next: 0,
+    start: 0,
+    seekFence: 0,
+    seekTo: undefined,
+    records: undefined,
+    backlogs: undefined,
+    releaseBy: undefined,
+    fence: 0,
+    cause: 'assigned',
+    owner: undefined,
+    formerHolder: undefined,
+    leaseEnd: 0,
+    attempts: 0,
+    expiries: 0,
+    isolateBelow: undefined,
+    reason: undefined,
+    retryAt: undefined,
+    silence: undefined,
+  }
+}
+
+/** The order of a map differs between replicas, because a restore fills it in the order of the rows. */
+export function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T>): T[] {
+  return [...map.values()].sort((a, b) => a.id - b.id)
+}
+
+export function sortedPartitions(member: Member): Partition[] {
+  return [...member.partitions].sort((a, b) => a.index - b.index)
+}

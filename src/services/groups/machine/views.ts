@@ -1,0 +1,51 @@
+// What the queries of a shard return.
+import type { Assignment } from '../port/groups.ts'
+import type { LeaseTerms } from '../port/settings.ts'
+import type { GroupPartitionStatus } from '../port/status.ts'
+import type { WhyEmpty } from './commands.ts'
+
+export interface Availability {
+  /** At most this many records can be leased, capped at `recordsPerDelivery`. */
+  readonly records: number
+  /** At most this many lease commands get records. In ordered mode, it is the number of free partitions with records. */
+  readonly deliveries: number
+  /** Set if `records` is 0. */
+  readonly why: WhyEmpty | undefined
+  /** If `records` is 0: when to ask again, even if neither the group nor a log changes. */
+  readonly retryAt: number | undefined
+}
+
+/** Why a partition got its current fence. */
+export type FenceCause = 'assigned' | 'failed' | 'seek'
+
+export interface OwnedPartition extends Omit<Assignment, 'source'> {
+  /** The fence of the last seek, or 0. */
+  readonly seekFence: number
+  readonly cause: FenceCause
+  /** Set if the member must release the partition. It survives a change of the fence. */
+  readonly releaseInMs: number | undefined
+  /** The same deadline in shard time. It changes only when the member gets more time. */
+  readonly releaseBy: number | undefined
+  /** The record at `nextOffset` failed, and must not be delivered until an entry clears this flag. */
+  readonly isBackingOff: boolean
+}
+
+export interface MemberView extends LeaseTerms {
+  readonly paused: boolean
+  readonly partitions: readonly OwnedPartition[]
+}
+
+export interface PartitionView extends Omit<GroupPartitionStatus, 'oldestAtMs'> {
+  /** The oldest record that counts as lag. */
+  readonly oldestOffset: number | undefined
+}
+
+/** Totals since this replica loaded the group. They are not replicated. */
+export interface GroupCounters {
+  done: number
+  failed: number
+  silent: number
+  released: number
+  /** Assignments of a partition to a member. */
+  moves: number
+}

@@ -1,0 +1,157 @@
+import type { Timer, Timers } from '../../../base/time/clock.ts'
+import {
+  claimOf,
+  type Assignment,
+  type Claim,
+  type MemberCommit,
+  type MemberListener,
+} from '../port/groups.ts'
+import type { OwnedPartition } from '../machine/views.ts'
+
+/** A member stops after this share of any time that the coordinator grants, because clocks run at different speeds. */
+export const SAFE_SHARE = 0.95
+
+type Reason = Parameters<MemberListener['revoked']>[1]
+
+interface Parts {
+  readonly clock: Timers
+  /** Undefined after the member has ended, which can happen inside any event. */
+  listener(): MemberListener | undefined
+  sourceOf(owned: OwnedPartition): string
+  /** The coordinator's replies are overdue, so a deadline that passes here may not have passed there. */
+  isCutOff(): boolean
+  release(claims: readonly Claim[]): void
+}
+
+interface Held extends Claim {
+  /** Infinity unless the client was asked to release the partition. */
+  releaseByMs: number
+  /** The deadline in shard time from which `releaseByMs` was converted. */
+  releaseBy?: number | undefined
+  /** The client has given up this fence, and the commit may still be on its way. */
+  givenUp: 'released' | 'failed' | undefined
+}
+
+/** The partitions that were announced to a client. Turns the coordinator's views and the passing of time into events. */
+export class HeldPartitions {
+  readonly #parts: Parts
+  readonly #held = new Map<number, Held>()
+  /** The last fence that was assigned, by partition. A fence is never assigned again after `revoked`. */
+  readonly #lastFences = new Map<number, number>()
+  #leaseEndMs = 0
+  #timer: Timer | undefined
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** The view was made no earlier than `viewedAtMs`. Both times are on this broker's clock. */
+  update(owned: readonly OwnedPartition[], viewedAtMs: number, leaseEndMs: number): void {
+    this.#revokeMissing(owned)
+    // After a pause of this process, a reply can be handled before an overdue timer.
+    this.#expire()
+    this.#leaseEndMs = leaseEndMs
+    if (this.#parts.clock.nowMs() < leaseEndMs) this.#announce(owned, viewedAtMs)
+    this.#schedule()
+  }
+
+  /** Notes the fences that a commit gives up. Returns a function that undoes this if the commit is rejected. */
+  giveUp({ failed = [], release = [] }: MemberCommit): () => void {
+    const marked: Held[] = []
+    for (const [index, { partition, fence }] of [...failed, ...release].entries()) {
+      const held = this.#held.get(partition)
+      if (held?.fence !== fence || held.givenUp !== undefined) continue
+      held.givenUp = index < failed.length ? 'failed' : 'released'
+      marked.push(held)
+    }
+    return () => marked.forEach((held) => (held.givenUp = undefined))
+  }
+
+  revokeAll(reason: Reason): void {
+    this.#timer?.cancel()
+    this.#revoke(() => reason)
+  }
+
+  #revokeMissing(owned: readonly OwnedPartition[]): void {
+    const current = new Map(owned.map((own) => [own.partition, own]))
+    this.#revoke(({ partition, fence, givenUp }) => {
+      const own = current.get(partition)
+      if (own?.fence === fence) return undefined
+      return own?.cause === 'seek' ? 'seek' : (givenUp ?? 'lease')
+    })
+  }
+
+  #announce(owned: readonly OwnedPartition[], viewedAtMs: number): void {
+    const parts = this.#parts
+    const nowMs = parts.clock.nowMs()
+    const assigned: Assignment[] = []
+    const revoking: Held[] = []
+    const unused: Claim[] = []
+    for (const own of owned) {
+      const { partition, fence, nextOffset, attempt, isolateBelow } = own
+      const releaseByMs = viewedAtMs + SAFE_SHARE * (own.releaseInMs ?? Infinity)
+      const isKept = releaseByMs === Infinity
+      const known = this.#held.get(partition)
+      if (known?.givenUp !== undefined) continue
+      if (known === undefined && !this.#isUsable(own, releaseByMs - nowMs)) {
+        // A release gets a revoked partition a new fence, and moves one that is backing off without waiting for the client.
+        if (own.isBackingOff ? !isKept : isKept) unused.push({ partition, fence })
+        continue
+      }
+      const held = known ?? { partition, fence, releaseByMs: Infinity, givenUp: undefined }
+      const wasKept = held.releaseByMs === Infinity
+      if (known === undefined || (isKept && !wasKept))
+        assigned.push({ partition, fence, nextOffset, attempt, isolateBelow, source: parts.sourceOf(own) })
+      if (wasKept && !isKept) revoking.push(held)
+      if (held.releaseBy !== own.releaseBy) Object.assign(held, { releaseByMs, releaseBy: own.releaseBy })
+      this.#held.set(partition, held)
+      this.#lastFences.set(partition, fence)
+    }
+    if (assigned.length > 0) parts.listener()?.assigned(assigned)
+    if (revoking.length > 0)
+      parts
+        .listener()
+        ?.revoking(revoking.map(claimOf), Math.max(0, Math.floor(firstReleaseMs(revoking) - nowMs)))
+    if (unused.length > 0) parts.release(unused)
+  }
+
+  #isUsable({ partition, fence, isBackingOff }: OwnedPartition, leftMs: number): boolean {
+    return !isBackingOff && leftMs > 0 && this.#lastFences.get(partition) !== fence
+  }
+
+  #expire(): void {
+    const nowMs = this.#parts.clock.nowMs()
+    const reason = this.#parts.isCutOff() ? 'unconfirmed' : 'lease'
+    this.#revoke(({ releaseByMs }) => (nowMs >= Math.min(releaseByMs, this.#leaseEndMs) ? reason : undefined))
+  }
+
+  #schedule(): void {
+    const { clock } = this.#parts
+    this.#timer?.cancel()
+    if (this.#held.size === 0 || this.#parts.listener() === undefined) return
+    const dueMs = Math.min(this.#leaseEndMs, firstReleaseMs([...this.#held.values()]))
+    this.#timer = clock.later(
+      () => {
+        this.#expire()
+        this.#schedule()
+      },
+      Math.max(1, dueMs - clock.nowMs()),
+    )
+  }
+
+  #revoke(reasonOf: (held: Held) => Reason | undefined): void {
+    const byReason = new Map<Reason, Claim[]>()
+    for (const held of this.#held.values()) {
+      const reason = reasonOf(held)
+      if (reason === undefined) continue
+      this.#held.delete(held.partition)
+      if (!byReason.has(reason)) byReason.set(reason, [])
+      byReason.get(reason)!.push(claimOf(held))
+    }
+    for (const [reason, claims] of byReason) this.#parts.listener()?.revoked(claims, reason)
+  }
+}
+
+function firstReleaseMs(held: readonly Held[]): number {
+  return Math.min(...held.map(({ releaseByMs }) => releaseByMs))
+}

@@ -1,0 +1,89 @@
+import type { Clock, Timer } from '../../../base/time/clock.ts'
+import { ignoreExpected } from '../coordinator/errors.ts'
+import type { Heartbeat, MemberBeat, MemberReply, MemberState } from '../coordinator/member-messages.ts'
+
+const RETRY_MS = 250
+/** A request or its reply counts as lost when the reply is this late. */
+const OVERDUE_MS = 1_000
+/** Each heartbeat lists all members, so a storm of joins must share heartbeats. */
+const SPACING_MS_PER_MEMBER = 1
+const SPACING_MS_MAX = 500
+
+/** One member's part of a reply. */
+export interface Report extends Pick<MemberReply, 'slot' | 'heldMs'> {
+  readonly beat: Omit<MemberBeat, 'seen'>
+  readonly sentAtMs: number
+  readonly state: MemberState
+}
+
+export interface Beating {
+  beat(): MemberBeat
+  /** How long the reply to a heartbeat that is sent now may take. */
+  waitMs(): number
+  receive(report: Report): void
+}
+
+type Send = (heartbeat: Omit<Heartbeat, 'broker'>) => Promise<MemberReply>
+
+/** Keeps one heartbeat waiting at a coordinator, for all members that this broker serves in the shard. */
+export class ShardHeartbeats {
+  readonly #clock: Clock
+  readonly #send: Send
+  readonly #members = new Set<Beating>()
+  #coordinator: string | undefined
+  #sentAtMs = -Infinity
+  #sentCount = 0
+  #next: { readonly dueMs: number; readonly timer: Timer } | undefined
+
+  constructor(clock: Clock, send: Send) {
+    this.#clock = clock
+    this.#send = send
+  }
+
+  /** Also call this for a new instance of a member, which the waiting heartbeat does not watch. */
+  add(member: Beating): void {
+    this.#members.add(member)
+    this.#beatWithin(0)
+  }
+
+  delete(member: Beating): void {
+    this.#members.delete(member)
+    if (this.#members.size > 0) return
+    this.#next?.timer.cancel()
+    this.#next = undefined
+  }
+
+  #beatWithin(delayMs: number): void {
+    const nowMs = this.#clock.nowMs()
+    const spacingMs = Math.min(SPACING_MS_MAX, SPACING_MS_PER_MEMBER * this.#members.size)
+    const dueMs = Math.max(nowMs + delayMs, this.#sentAtMs + spacingMs)
+    if (this.#members.size === 0 || dueMs >= (this.#next?.dueMs ?? Infinity)) return
+    this.#next?.timer.cancel()
+    this.#next = { dueMs, timer: this.#clock.later(() => void this.#beat(), dueMs - nowMs) }
+  }
+
+  async #beat(): Promise<void> {
+    const number = ++this.#sentCount
+    const sentAtMs = (this.#sentAtMs = this.#clock.nowMs())
+    const members = [...this.#members]
+    const beats = members.map((member) => member.beat())
+    const waitMs = Math.ceil(members.reduce((least, member) => Math.min(least, member.waitMs()), Infinity))
+    this.#next = undefined
+    this.#beatWithin(waitMs + OVERDUE_MS)
+    const reply = await this.#send({ coordinator: this.#coordinator, waitMs, members: beats }).catch(
+      ignoreExpected,
+    )
+    if (reply !== undefined) {
+      const { slot, heldMs, states } = reply
+      this.#coordinator = reply.coordinator
+      for (const [index, member] of members.entries())
+        member.receive({ beat: beats[index]!, state: states[index]!, sentAtMs, slot, heldMs })
+    }
+    if (number === this.#sentCount) this.#beatWithin(reply === undefined ? retryDelayMs(this.#clock) : 0)
+  }
+}
+
+/** Random, so that the callers of a failed coordinator do not all reach its successor at once. */
+export function retryDelayMs(clock: Clock): number {
+  return RETRY_MS * (0.5 + clock.random())
+}

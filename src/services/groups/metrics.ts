@@ -1,0 +1,100 @@
+import type { Metrics, Sample } from '../../base/observability/metrics.ts'
+import type { Topic } from '../../base/topic.ts'
+import type { Coordinator } from './coordinator/coordinator.ts'
+import { ignoreExpected } from './coordinator/errors.ts'
+import { eachOf, measure, partitionViews, totalLag } from './coordinator/status.ts'
+import { recordTrims } from './coordinator/topic-sync.ts'
+import type { Group } from './machine/state.ts'
+
+/** A broker reports only the groups with the most lag, because clients can create any number of groups. */
+const REPORTED_GROUPS_MAX = 1_000
+/** The ages of records are read from disk. A scrape leaves out those that take longer, and the next one continues. */
+const AGES_MS_MAX = 2_000
+const OUTCOMES = ['done', 'failed', 'silent', 'released'] as const
+
+interface Reported {
+  readonly coordinator: Coordinator
+  readonly group: Group
+  readonly topic: Topic
+  readonly lag: number
+  /** Undefined if it is not known. */
+  lagMs?: number
+}
+
+/** Each broker reports the groups that it coordinates. */
+export function describeGroupMetrics(metrics: Metrics, coordinators: () => readonly Coordinator[]): void {
+  let scrape: Promise<Reported[]> | undefined
+  const samples = (read: (group: Reported) => Sample[]) => async () =>
+    (await (scrape ??= report(coordinators()).finally(() => (scrape = undefined)))).flatMap(read)
+  const perGroup = (name: string, help: string, read: (group: Reported) => number | undefined) =>
+    metrics.labelled(
+      `group_${name}`,
+      help,
+      ['topic', 'group'],
+      samples((each) => {
+        const value = read(each)
+        return value === undefined ? [] : [[[each.topic.name, each.group.name], value]]
+      }),
+    )
+
+  perGroup('lag_records', 'Retained records that are neither acknowledged nor parked.', ({ lag }) => lag)
+  perGroup(
+    'lag_seconds',
+    'Age of the oldest record that counts as lag, or 0.',
+    ({ lagMs }) => lagMs && lagMs / 1000,
+  )
+  perGroup('open_records', 'Records that count towards openMax.', ({ group }) => group.open)
+  perGroup('parked_records', 'Records that have used up their attempts.', ({ group }) => group.parked)
+  perGroup('members', 'Members of an ordered group.', ({ group }) => group.members.size)
+  perGroup('lost_records_total', 'Records trimmed before they were acknowledged.', ({ group }) => group.lost)
+  perGroup('moves_total', 'Assignments of a partition to a member.', ({ group }) => group.counters.moves)
+  metrics.labelled(
+    'group_attempts_total',
+    'Attempts to process a record, by how they ended.',
+    ['topic', 'group', 'outcome'],
+    samples(({ topic, group }) =>
+      OUTCOMES.map((outcome) => [[topic.name, group.name, outcome], group.counters[outcome]]),
+    ),
+  )
+  metrics.gauge('group_waiting_fetches', 'Fetches that wait for records at this coordinator.', () =>
+    coordinators().reduce((sum, { fetches }) => sum + fetches.waitingCount, 0),
+  )
+}
+
+async function report(coordinators: readonly Coordinator[]): Promise<Reported[]> {
+  const ranked: Reported[] = []
+  for (const coordinator of coordinators) {
+    const { leadership } = coordinator
+    const { machine, host, clock } = leadership
+    await eachOf(machine.topicIds(), (id) => host.ends.of(id).refreshIfStale())
+    for (const group of machine.groups()) {
+      const topic = host.topics.byId(group.topicId)
+      if (topic === undefined) continue
+      // A group without workers would otherwise never count what it loses. The next scrape shows the result.
+      void recordTrims(leadership, group, host.ends.of(topic.id).known())?.catch(ignoreExpected)
+      ranked.push({ coordinator, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
+    }
+    // Lets heartbeats through between two large shards.
+    await new Promise<void>((resolve) => clock.soon(resolve))
+  }
+  // Among groups without lag, those with parked records need attention first.
+  ranked.sort((a, b) => b.lag - a.lag || b.group.parked - a.group.parked)
+  const reported = ranked.slice(0, REPORTED_GROUPS_MAX)
+  await addAges(reported)
+  return reported
+}
+
+async function addAges(reported: readonly Reported[]): Promise<void> {
+  const clock = reported[0]?.coordinator.leadership.clock
+  let isLate = false
+  const reading = eachOf(reported, async (each) => {
+    if (isLate) return
+    const { summary, partitions } = await measure(each.coordinator, each.group, each.topic)
+    const isUnread = partitions.some(({ lag, oldestAtMs }) => lag !== 0 && oldestAtMs === undefined)
+    if (summary.lagMs > 0 || !isUnread) each.lagMs = summary.lagMs
+  })
+  await new Promise((resolve, reject) => {
+    const timer = clock?.later(() => resolve((isLate = true)), AGES_MS_MAX)
+    void reading.then(resolve, reject).finally(() => timer?.cancel())
+  })
+}

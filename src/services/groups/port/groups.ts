@@ -1,0 +1,260 @@
+import type { GroupConfig, GroupMode, LeaseTerms } from './settings.ts'
+import type {
+  ErrorSummary,
+  GroupInfo,
+  GroupPosition,
+  GroupState,
+  GroupStatus,
+  GroupPage,
+  LagSample,
+  RecordAction,
+  RecordId,
+  RecordPage,
+  RecordPlace,
+  RecordState,
+} from './status.ts'
+import type { CommittedBatch, StoredRecord } from '../../log/port/record.ts'
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { Topic } from '../../../base/topic.ts'
+
+export interface GroupRef {
+  readonly topic: Topic
+  readonly name: string
+  /** If given, a newer group with the same name counts as not found. */
+  readonly id?: number | undefined
+  /** Whose share the call uses on its way to the coordinator. */
+  readonly holder?: Holder | undefined
+}
+
+/**
+ * The consumer groups of the cluster. Each call works at any broker and is safe to repeat. Besides the listed errors, each can
+ * fail with 'group-not-found', 'topic-deleted', 'no-leader', 'no-quorum', 'overloaded' or 'outcome-unknown'.
+ * 'group-not-found' has the fact `deleted` if the caller had already reached the group, and must not create it again.
+ */
+export interface ConsumerGroups {
+  /**
+   * `starts` apply only to a new group. Errors: 'group-config-differs' {differences}, 'invalid-config', 'too-many-groups',
+   * 'upgrade-unfinished'.
+   */
+  create(
+    group: GroupRef,
+    spec: {
+      readonly mode: GroupMode | undefined
+      readonly config: Partial<GroupConfig>
+      readonly starts: readonly GroupPosition[]
+    },
+  ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
+  find(group: GroupRef): Promise<GroupInfo | undefined>
+  describe(group: GroupRef): Promise<GroupStatus>
+  /** Oldest first. Asking makes the coordinator sample the group, if it does not already. */
+  lagSamples(group: GroupRef): Promise<readonly LagSample[]>
+  /** It fails only if no shard responds. */
+  list(query: GroupQuery): Promise<GroupPage>
+  /** Errors: 'etag-mismatch', 'invalid-config'. */
+  alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
+  /** Error: 'etag-mismatch'. */
+  delete(group: GroupRef, ifRevision: number | undefined): Promise<void>
+  /** The record that has run longest comes first. Others are sorted by partition, then by offset. */
+  records(group: GroupRef, query: RecordQuery): Promise<RecordPage>
+  errors(group: GroupRef, state: RecordState): Promise<ErrorSummary>
+  /**
+   * Ignores records that the action does not apply to, and returns the number of the others. Errors: 'invalid-field' for
+   * a replay in ordered mode, which would break the order, and if an ordered group has no room to park a record.
+   */
+  act(group: GroupRef, action: RecordAction, records: readonly RecordId[] | RecordSelection): Promise<number>
+  /** Error: 'not-found'. */
+  removeMember(group: GroupRef, member: string): Promise<void>
+
+  /** Leases records and reads them, in either mode. Errors: 'group-config-differs', 'invalid-delivery', 'replica-damaged'. */
+  fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
+  /** Error: 'invalid-delivery'. */
+  settle(group: GroupRef, settlement: Settlement): Promise<Settled>
+  /**
+   * Joins an ordered group. This broker then renews the member's lease. `isResumed`: the process that had this name is back,
+   * so it did not crash. Errors: 'too-many-members', 'group-config-differs'.
+   */
+  join(group: GroupRef, member: string, listener: MemberListener, isResumed?: boolean): Promise<GroupMember>
+}
+
+export interface GroupQuery {
+  /** The caller's grants. The list has only the groups that they allow it to see. */
+  readonly grants: readonly string[]
+  readonly topic: Topic | undefined
+  readonly prefix: string
+  /** By topic name and group name. `state` puts the worst state first. */
+  readonly sort?: 'name' | 'state' | undefined
+  /** With `sort: state`, it must have a `state`. */
+  readonly after:
+    { readonly topic: string; readonly name: string; readonly state?: GroupState | undefined } | undefined
+  readonly limit: number
+}
+
+export interface RecordSelection {
+  readonly state: RecordState
+  /** Only records with this reason, or with one that differs from it only in ids and numbers. */
+  readonly error?: string | undefined
+}
+
+export interface RecordQuery extends RecordSelection {
+  readonly after: RecordPlace | undefined
+  readonly limit: number
+}
+
+export interface GroupChange {
+  readonly config?: Partial<GroupConfig> | undefined
+  readonly paused?: boolean | undefined
+  readonly seek?: readonly GroupPosition[] | undefined
+}
+
+export interface AlteredGroup {
+  readonly group: GroupInfo
+  /** A seek in a queue waits for the leases that are still running. It takes effect within this time. */
+  readonly withinMs: number
+}
+
+export interface FetchRequest {
+  /** The mode that the caller expects the group to have. */
+  readonly mode: GroupMode | undefined
+  /** Shown to operators as the holder of the records. */
+  readonly worker?: string | undefined
+  readonly limit: number
+  /** Of keys and values. The first record is returned whatever its size. */
+  readonly bytesMax: number
+  readonly waitMs: number
+  /** A repeated fetch with the same key returns the same records while they are leased. */
+  readonly idempotencyKey?: string | undefined
+  /** Applied first, without waiting for new records. */
+  readonly settle?: readonly Settlement[] | undefined
+  /** Aborted when the client has gone. Records that were leased for it are then released. */
+  readonly signal: AbortSignal | undefined
+  /** Charges records that were read to the client. If it returns false, the fetch reads no further ones. */
+  readonly reserve?: ((byteCount: number) => boolean) | undefined
+}
+
+export interface Fetched {
+  /** An opaque token of at most 200 characters that covers exactly `records`. Undefined if there are none. */
+  readonly delivery: string | undefined
+  /** What is left of the lease when the call resolves. */
+  readonly leaseMs: number
+  readonly records: readonly LeasedRecord[]
+  /** The group's settings when the records were leased. */
+  readonly terms?: LeaseTerms | undefined
+  readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | 'limited' | undefined
+  /** The only record may be killing its workers. The worker should hold no other. */
+  readonly isIsolated: boolean
+  /** The records of `FetchRequest.settle` that the caller no longer held. */
+  readonly lost: readonly RecordId[]
+}
+
+export interface LeasedRecord {
+  readonly partition: number
+  readonly batch: CommittedBatch
+  readonly record: StoredRecord
+  /** Starts at 1. */
+  readonly attempt: number
+  readonly source: Assignment['source']
+  /** Ordered mode only. */
+  readonly fence: number | undefined
+}
+
+export interface Failure {
+  /** The time until the next attempt. Default: the group's backoff. */
+  readonly delayMs?: number | undefined
+  readonly reason?: string | undefined
+  /** Another attempt cannot help, so the record is parked at once. */
+  readonly park?: boolean | undefined
+}
+
+export interface Settlement {
+  readonly delivery: string
+  readonly done?: readonly RecordId[] | undefined
+  readonly failed?: readonly (RecordId & Failure)[] | undefined
+  /** Given back without counting an attempt. */
+  readonly released?: readonly RecordId[] | undefined
+  /** How long the `released` records wait. Default: 0. */
+  readonly delayMs?: number | undefined
+  /** Applies to the records that neither this nor an earlier settlement names. `abandoned` counts like an expired lease. */
+  readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
+  /** Restarts the lease of the remaining records. In a queue, this also works after an expiry, until another worker gets them. */
+  readonly extend?: boolean | undefined
+}
+
+export interface Settled {
+  readonly settled: number
+  /** Records that the delivery no longer held, or whose lease could not be extended. */
+  readonly lost: readonly RecordId[]
+  /** The new lease, if it was extended. */
+  readonly leaseMs: number | undefined
+  /** The group's settings, if an extension was requested. */
+  readonly terms?: LeaseTerms | undefined
+}
+
+/** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */
+export interface Claim {
+  readonly partition: number
+  readonly fence: number
+}
+
+/** Drops all other fields, which must not reach a frame or a command. */
+export function claimOf({ partition, fence }: Claim): Claim {
+  return { partition, fence }
+}
+
+export interface Assignment extends Claim, GroupPosition {
+  /** A valid Producer-Id for the outputs of this group and partition. Only a seek changes it. */
+  readonly source: string
+  /** The attempt of the record at `nextOffset`, from 1. */
+  readonly attempt: number
+  /** A record below this offset may be killing the members. The member should get each one alone. */
+  readonly isolateBelow?: number | undefined
+}
+
+/** `unconfirmed`: the member's broker could not reach the coordinator in time, so the partition may well come back. */
+export const REVOKE_REASONS = ['released', 'lease', 'unconfirmed', 'seek', 'failed', 'fenced'] as const
+
+/** No event is reported before `GroupMember.start`, or after the member has ended. */
+export interface MemberListener {
+  /** The time since the client last gave a sign of life. The broker stops renewing at half a lease. */
+  silentMs(): number
+  /** The records that the client has received and not acknowledged yet. */
+  leasedCount(): number
+  /** With an unchanged fence, this cancels `revoking`. A new fence always follows `revoked`. */
+  assigned(assignments: readonly Assignment[]): void
+  /** The member must finish its records and release the partitions within `inMs`. */
+  revoking(claims: readonly Claim[], inMs: number): void
+  revoked(claims: readonly Claim[], reason: (typeof REVOKE_REASONS)[number]): void
+  configured(state: LeaseTerms & { readonly paused: boolean }): void
+  /** 'member-fenced', 'group-not-found' and 'topic-deleted' are final. After other errors the client can join again. */
+  ended(error: Error): void
+}
+
+export interface MemberCommit {
+  /** `logStart` is set if the reader skipped trimmed records, which then count as lost. */
+  readonly positions?: readonly (Claim & GroupPosition & { readonly logStart?: number })[]
+  /** Commits everything before the record, and restarts the partition there. With `isReleased`, no attempt is counted. */
+  readonly failed?: readonly (Claim & RecordId & Failure & { readonly isReleased?: boolean })[]
+  readonly release?: readonly Claim[]
+  /** The member is still working on these partitions, so it gets another lease to release them. */
+  readonly extend?: readonly Claim[]
+  /** The client has fallen silent with records of these partitions. Unless it returns, that counts as an attempt. */
+  readonly silent?: readonly (Claim & Silence)[]
+}
+
+/** What a member held when it fell silent. */
+export interface Silence {
+  /** The end of the records that it may have been working on. */
+  readonly endOffset: number
+  /** It held no other record, also of no other partition. */
+  readonly isAlone: boolean
+}
+
+export interface GroupMember {
+  /** Reports the current state to the listener, and from then on each change. */
+  start(): void
+  /** Commits take effect in the order of the calls. Resolves with the partitions whose fence was stale. */
+  commit(commit: MemberCommit): Promise<readonly number[]>
+  /** The client is stopping, so the other members get its partitions as it releases them. */
+  drain(): void
+  /** Finishes pending commits and stops renewing. `leave` frees the partitions at once, `detach` when the lease ends. Never rejects. */
+  end(how: 'leave' | 'detach'): Promise<void>
+}

@@ -1,0 +1,168 @@
+import {
+  Settings,
+  type ChangeOf,
+  type ConfigOf,
+  type ConfigProblem,
+  type Difference,
+  type Setting,
+} from '../../../base/settings.ts'
+import { TOPIC_NAME } from '../../../base/topic.ts'
+
+/** `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time. */
+export const GROUP_MODES = ['ordered', 'queue'] as const
+export type GroupMode = (typeof GROUP_MODES)[number]
+
+type GroupSetting = Setting & { readonly queueDefault?: number }
+
+/**
+ * Every setting of a consumer group. The type, the API schema, the checks and the manual's table derive from it.
+ * Replicas use it while they apply commands, so a new setting, default or bound needs a new feature level.
+ */
+export const GROUP_SETTINGS = {
+  leaseMs: {
+    kind: 'number',
+    default: 30_000,
+    min: 5_000,
+    max: 43_200_000,
+    doc: 'How long a silent worker keeps its records or partitions.',
+  },
+  timeoutMs: {
+    kind: 'number',
+    default: null,
+    min: 100,
+    max: 604_800_000,
+    nullMeans: 'no limit',
+    doc: 'How long one attempt may take. After that, its lease is not extended, and it counts as failed.',
+  },
+  attemptsMax: {
+    kind: 'number',
+    default: null,
+    queueDefault: 20,
+    min: 1,
+    max: 1_000,
+    nullMeans: 'no limit',
+    doc: 'How often a record is tried before it is parked.',
+  },
+  retryMs: {
+    kind: 'number',
+    default: 1_000,
+    min: 0,
+    max: 43_200_000,
+    doc: 'The delay before a failed record is tried again. It doubles with each attempt, and gets up to 25 % of jitter.',
+  },
+  retryMaxMs: {
+    kind: 'number',
+    default: 300_000,
+    queueDefault: 3_600_000,
+    min: 0,
+    max: 43_200_000,
+    doc: 'The delay at which `retryMs` stops doubling.',
+  },
+  concurrencyMax: {
+    kind: 'number',
+    default: null,
+    min: 1,
+    max: 100_000,
+    nullMeans: 'no limit',
+    doc: 'The most records of a queue that all workers together hold at a time.',
+  },
+  ratePerSecond: {
+    kind: 'number',
+    default: null,
+    min: 1,
+    max: 1_000_000,
+    nullMeans: 'no limit',
+    doc: 'The most attempts per second that all workers of a queue together begin.',
+  },
+  order: {
+    kind: 'word',
+    default: 'none',
+    words: ['none', 'key'],
+    isFixed: true,
+    doc: '`key` makes a queue deliver the records of each key one at a time, in order.',
+  },
+  openMax: {
+    kind: 'number',
+    default: 10_000,
+    min: 1,
+    max: 100_000,
+    doc: 'The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.',
+  },
+  deadLetterTopic: {
+    kind: 'name',
+    default: null,
+    pattern: TOPIC_NAME,
+    nullMeans: 'they stay parked',
+    doc: 'The topic to which parked records are copied before they are dismissed.',
+  },
+} as const satisfies Record<string, GroupSetting>
+
+export type GroupConfig = ConfigOf<typeof GROUP_SETTINGS>
+
+/** The settings that a worker must know. */
+export type LeaseTerms = Pick<GroupConfig, 'leaseMs' | 'timeoutMs'>
+
+export function termsOf({ leaseMs, timeoutMs }: LeaseTerms): LeaseTerms {
+  return { leaseMs, timeoutMs }
+}
+
+export const groupSettings = new Settings<GroupConfig, GroupSetting>('group', GROUP_SETTINGS)
+
+export function defaultGroupConfig(mode: GroupMode): GroupConfig {
+  return groupSettings.map(
+    (setting) => (mode === 'queue' ? setting.queueDefault : undefined) ?? setting.default,
+  )
+}
+
+/** The first problem of a complete configuration. Pass `before` to validate a change to an existing group. */
+export function groupConfigProblem(
+  mode: GroupMode,
+  config: GroupConfig,
+  before = config,
+): ConfigProblem | undefined {
+  const problem = groupSettings.boundsProblem(config) ?? groupSettings.fixedProblem(before, config)
+  if (problem !== undefined || mode === 'queue') return problem
+  if (config.order !== 'none')
+    return {
+      field: 'order',
+      detail: 'order is "key", but the group is not a queue.',
+      hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
+    }
+  const field = (['concurrencyMax', 'ratePerSecond'] as const).find((name) => config[name] !== null)
+  return (
+    field && {
+      field,
+      detail: `${field} is set, but the group is not a queue. The members of an ordered group do not lease single records.`,
+      hint: 'Use a queue. With order "key", it keeps the records of each key in order.',
+    }
+  )
+}
+
+export function groupDifferences(
+  asked: { readonly mode?: GroupMode | undefined; readonly config?: ChangeOf<GroupConfig> | undefined },
+  actual: { readonly mode: GroupMode; readonly config: GroupConfig },
+): Difference[] {
+  const differences = groupSettings.differences(asked.config ?? {}, actual.config)
+  if (asked.mode === undefined || asked.mode === actual.mode) return differences
+  return [{ field: 'mode', asked: asked.mode, actual: actual.mode }, ...differences]
+}
+
+/** Replicas enforce these bounds while they apply commands, so changing one needs a new feature level. */
+export const GROUP_LIMITS = {
+  /** In each shard, so that one topic cannot fill it. */
+  groupsPerTopic: 1_000,
+  groupsPerShard: 10_000,
+  /** Summed over the groups, and checked when one is created. */
+  partitionsPerShard: 200_000,
+  membersPerGroup: 1_000,
+  membersPerShard: 100_000,
+  openPerShard: 200_000,
+  /** Keys with so many records that most of them are not open yet. */
+  backlogsPerGroup: 1_000,
+  backlogsPerShard: 50_000,
+  recordsPerDelivery: 1_000,
+  /** Runs of consecutive offsets. A delivery's token lists them all, and must fit into a URL. */
+  runsPerDelivery: 10,
+  reasonBytes: 200,
+  memberBytes: 64,
+} as const

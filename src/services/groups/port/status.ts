@@ -1,0 +1,250 @@
+import type { GroupConfig, GroupMode } from './settings.ts'
+
+/** The API writes it as `0@17`. */
+export interface RecordId {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface GroupPosition {
+  readonly partition: number
+  readonly nextOffset: number
+}
+
+/** A consumer group as its shard stores it. */
+export interface GroupInfo {
+  readonly name: string
+  /** Changes if the group is deleted and created again. */
+  readonly id: number
+  readonly mode: GroupMode
+  readonly config: GroupConfig
+  readonly paused: boolean
+  /** Changes with every change by an administrator. Used as the ETag. */
+  readonly revision: number
+  /** `heldByKey`: with `order: key`, the records before the position that wait for an earlier one of their key. */
+  readonly positions: readonly (GroupPosition & { readonly heldByKey?: number })[]
+}
+
+/** Worst first. The coordinator decides which one applies to a group. */
+export const GROUP_STATES = {
+  unknown: { level: 'problem', title: 'Unknown' },
+  stuck: { level: 'problem', title: 'Stuck' },
+  blocked: { level: 'problem', title: 'Blocked' },
+  failing: { level: 'problem', title: 'Failing' },
+  stalled: { level: 'warning', title: 'Stalled' },
+  'no-workers': { level: 'warning', title: 'No workers' },
+  'falling-behind': { level: 'warning', title: 'Falling behind' },
+  'long-running': { level: 'warning', title: 'Running long' },
+  parked: { level: 'warning', title: 'Parked records' },
+  retrying: { level: 'warning', title: 'Retrying' },
+  paused: { level: 'warning', title: 'Paused' },
+  limited: { level: 'ok', title: 'At its limit' },
+  behind: { level: 'ok', title: 'Behind' },
+  'catching-up': { level: 'ok', title: 'Catching up' },
+  working: { level: 'ok', title: 'Working' },
+  'up-to-date': { level: 'ok', title: 'Up to date' },
+} as const
+
+export type GroupState = keyof typeof GROUP_STATES
+export const GROUP_STATE_NAMES = Object.keys(GROUP_STATES) as [GroupState, ...GroupState[]]
+
+export interface GroupVerdict {
+  readonly state: GroupState
+  readonly level: (typeof GROUP_STATES)[GroupState]['level']
+  /** What is going on, and what to do. It contains no text from a worker. */
+  readonly message: string
+}
+
+export interface GroupSummary {
+  readonly verdict: GroupVerdict
+  readonly name: string
+  readonly topic: string
+  readonly mode: GroupMode
+  readonly paused: boolean
+  readonly members: number
+  /** Retained records that are neither acknowledged nor parked. */
+  readonly lag: number
+  /** The age of the oldest of them, or 0. */
+  readonly lagMs: number
+  /** The number of records in each `RecordState`. */
+  readonly leased: number
+  readonly waiting: number
+  readonly parked: number
+  /** Undefined for the members of an ordered group, which report only positions. */
+  readonly longestRunning:
+    (RecordId & { readonly runningMs: number; readonly holder?: string | undefined }) | undefined
+  /** Partitions that `lag` omits, because none of their replicas responded. */
+  readonly unknownPartitions: number
+  /** Ordered partitions whose next record has failed. */
+  readonly stuckPartitions: number
+  /** Fetches that wait for records or hold some. This is all that a coordinator knows of workers that are not members. */
+  readonly fetches: number
+  /** Set while no new records are leased. Names what holds most of the open records. */
+  readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
+  /** Undefined while the group is not sampled. */
+  readonly rates: GroupRates | undefined
+  /** Epoch milliseconds. */
+  readonly usedAtMs: number
+}
+
+/** Records per second. */
+export interface GroupRates {
+  readonly appended: number
+  readonly done: number
+}
+
+/** How a coordinator samples the lag of active groups. A group counts as idle after `windowMs` without a change. */
+export const LAG_HISTORY = { intervalMs: 5_000, windowMs: 900_000, groupsPerShard: 100 } as const
+
+export interface LagSample {
+  /** Epoch milliseconds. */
+  readonly atMs: number
+  readonly lag: number
+  readonly members: number
+}
+
+export interface GroupPage {
+  readonly groups: readonly GroupSummary[]
+  /** Some shards did not respond, so their groups are missing. */
+  readonly isIncomplete: boolean
+  /** Of all pages. Only a list that is sorted by state has them. */
+  readonly totals?: GroupTotals | undefined
+}
+
+export type GroupTotals = Readonly<Record<'groups' | 'problems' | 'warnings', number>>
+
+export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
+  /** The id of the broker that leads the shard of this group. */
+  readonly coordinator: number
+  /** Records that count towards `openMax`: leased, waiting or parked. */
+  readonly open: number
+  /** Records that were trimmed before they were acknowledged. */
+  readonly lost: number
+  readonly members: readonly MemberStatus[]
+  readonly partitions: readonly GroupPartitionStatus[]
+}
+
+export interface MemberStatus {
+  readonly member: string
+  readonly partitions: readonly number[]
+  /** Records that the member had received but not acknowledged when it was last heard. */
+  readonly leased: number
+  /** The time since the coordinator last heard from the member. */
+  readonly heardMs: number
+}
+
+export interface GroupPartitionStatus extends GroupPosition {
+  /** Undefined, like `lag`, if no replica of the partition responded. */
+  readonly highWatermark: number | undefined
+  readonly lag: number | undefined
+  /** The append time of the oldest record that counts as lag, in epoch milliseconds. */
+  readonly oldestAtMs: number | undefined
+  readonly owner: string | undefined
+  readonly releaseInMs: number | undefined
+  /** Set while the record at `nextOffset` keeps failing and holds up an ordered partition. */
+  readonly stuck: { readonly attempts: number; readonly reason: string | undefined } | undefined
+  readonly leased: number
+  readonly waiting: number
+  readonly parked: number
+}
+
+export const RECORD_STATES = ['leased', 'waiting', 'parked'] as const
+export type RecordState = (typeof RECORD_STATES)[number]
+
+/** What an operator can do, and to records in which states. */
+export const RECORD_ACTIONS = {
+  retry: ['waiting'],
+  park: ['waiting', 'leased'],
+  replay: ['parked'],
+  dismiss: ['parked'],
+} as const satisfies Record<string, readonly RecordState[]>
+export type RecordAction = keyof typeof RECORD_ACTIONS
+
+/** A place in a list of records. */
+export interface RecordPlace extends RecordId {
+  /** The id of the delivery that holds the record. An older delivery has a lower one. */
+  readonly delivery?: number | undefined
+}
+
+/** An open record, or the one at the position of an ordered partition. Times are epoch milliseconds. */
+export interface UnfinishedRecord extends RecordPlace {
+  readonly state: RecordState
+  /** Includes one that is running. */
+  readonly attempts: number
+  /** Of the last failure. */
+  readonly reason: string | undefined
+  readonly holder?: string | undefined
+  readonly leasedAtMs?: number | undefined
+  /** Undefined for a record that waits for an earlier one with its key. */
+  readonly dueAtMs?: number | undefined
+  readonly parkedAtMs?: number | undefined
+}
+
+interface RecordCounts {
+  /** All selected records, not only those in the response. */
+  readonly total: number
+  /** The open records of the group, which the coordinator had to look at. */
+  readonly open: number
+}
+
+export interface RecordPage extends RecordCounts {
+  readonly records: readonly UnfinishedRecord[]
+}
+
+export interface ErrorCount {
+  /** The reason without its ids and numbers. */
+  readonly error: string
+  readonly count: number
+  /** Of one of the records. Unless `varies` is set, all have the same. */
+  readonly reason: string | undefined
+  readonly varies: boolean
+}
+
+export interface ErrorSummary extends RecordCounts {
+  /** The most frequent ones. */
+  readonly errors: readonly ErrorCount[]
+}
+
+export interface ParkedRecord extends RecordId {
+  readonly attempts: number
+  readonly reason: string | undefined
+  /** Epoch milliseconds. */
+  readonly parkedAtMs: number
+}
+
+// `synod group redrive` remembers its progress in a group of the dead-letter topic. These are the rules for that group.
+
+type GroupName = Pick<GroupSummary, 'topic' | 'name'>
+
+const NAME_CHARS_MAX = 249
+const PLAIN = /^redrive\.(.+)\.([^.]+)$/
+const HASHED = /^redrive\..+-[\da-f]{8}$/
+
+export function progressName({ topic, name }: GroupName): string {
+  const plain = `redrive.${topic}.${name}`
+  // With a dot in its name, two different groups could otherwise share one.
+  if (plain.length <= NAME_CHARS_MAX && !name.includes('.')) return plain
+  // FNV-1a, which also runs in a browser.
+  let hash = 0x811c9dc5
+  for (const character of `${topic}/${name}`) hash = Math.imul(hash ^ character.charCodeAt(0), 0x01000193)
+  return `${plain.slice(0, NAME_CHARS_MAX - 9)}-${(hash >>> 0).toString(16).padStart(8, '0')}`
+}
+
+export function redriveCommand({ topic, name }: GroupName): string {
+  return `synod group redrive ${topic} ${name}`
+}
+
+/** The command that moves a progress group on. Undefined for any other group. */
+export function progressCommand(group: GroupName & { readonly mode: string }): string | undefined {
+  // A name with a hash does not tell whose it is.
+  const [, topic, name] = HASHED.test(group.name) ? ['', 'TOPIC', 'GROUP'] : (PLAIN.exec(group.name) ?? [])
+  if (topic === undefined || name === undefined || group.mode !== 'ordered') return undefined
+  return `${redriveCommand({ topic, name })} --from ${group.topic}`
+}
+
+/** `count` is the lag of the progress group, or without one the number of records in the dead-letter topic. */
+export function unredrivenText(count: number): string {
+  if (count === 0) return 'No dead letter awaits a redrive.'
+  const records = count === 1 ? '1 record there has' : `${count.toLocaleString('en')} records there have`
+  return `${records} not been redriven, counting those of any other group that shares the topic.`
+}

@@ -1,0 +1,151 @@
+import type { EventEmitter } from 'node:events'
+import type { ClusterStatus } from '../cluster-status.ts'
+import type { MetadataGroup } from '../../metadata/machine/metadata-group.ts'
+import type { MetadataApplied, MetadataEvent } from '../../metadata/machine/outcomes.ts'
+import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
+import type { ReplicaEvents } from '../../../replication/replica/replica-history.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import type { BrokerChange, BrokerCause, ClusterChange } from '../port/cluster-events.ts'
+import type { Leadership } from '../../../consensus/trace/leadership.ts'
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+import { isInternalTopic } from '../../../base/topic.ts'
+
+export interface RecorderParts {
+  readonly self: BrokerId
+  readonly bootId: string
+  readonly group: MetadataGroup
+  readonly status: ClusterStatus
+  readonly heartbeats: Heartbeats
+  readonly replicaEvents: EventEmitter<ReplicaEvents>
+  readonly clock: Clock
+  readonly wallMs: () => number
+}
+
+interface KnownBroker {
+  readonly state: BrokerChange['state']
+  readonly bootId: string
+  /** How often this process of the broker has changed its state. */
+  readonly changeCount: number
+}
+
+/** Turns what this broker sees into changes. It runs on the events of other parts, and has no timer. */
+export class ChangeRecorder {
+  /** When this broker had caught up with the metadata. Until then, it would mistake old news for new. */
+  caughtUpAtMs = Infinity
+  readonly #parts: RecorderParts
+  readonly #record: (key: string, change: ClusterChange) => void
+  readonly #brokers = new Map<BrokerId, KnownBroker>()
+  /** Dead brokers. Another message may arrive first, but only a heartbeat tells whether one has restarted. */
+  readonly #unheard = new Set<BrokerId>()
+  #runningOperations: readonly string[] = []
+  #lagCount = 0
+
+  constructor(parts: RecorderParts, record: (key: string, change: ClusterChange) => void) {
+    this.#parts = parts
+    this.#record = record
+    parts.replicaEvents.on('elected', (group, leadership) => this.#elected(group, leadership))
+    parts.replicaEvents.on('lag', (...event) => this.#lagChanged(...event))
+    parts.heartbeats.events.on('change', () => this.#compareBrokers())
+    parts.heartbeats.events.on('heartbeat', (from, isNewProcess) => {
+      if (this.#unheard.delete(from) && !isNewProcess) this.#compareBrokers()
+    })
+    parts.group.events.on('applied', (applied) => this.#applied(applied))
+    const started = { state: 'alive', bootId: parts.bootId, changeCount: 0 } as const
+    this.#brokers.set(parts.self, started)
+    this.#recordBroker(parts.self, started)
+  }
+
+  caughtUp(): void {
+    this.#compareBrokers()
+    this.#runningOperations = this.#parts.group.metadata.runningOperations().map(({ id }) => id)
+    this.caughtUpAtMs = this.#parts.wallMs()
+  }
+
+  #elected(group: GroupId, leadership: Leadership): void {
+    const key = `leader ${group} ${leadership.ballot}`
+    const timeMs = leadership.sinceMs
+    const name = this.#nameOf(group)
+    if (name !== undefined) this.#record(key, { type: 'leader', timeMs, ...name, leadership })
+    else if (group === this.#parts.group.replica.group)
+      this.#record(key, { type: 'controller', timeMs, leadership })
+  }
+
+  #lagChanged(group: GroupId, broker: BrokerId, isLagging: boolean): void {
+    const name = this.#nameOf(group)
+    if (name === undefined) return
+    const change = { type: 'replica', timeMs: this.#parts.wallMs(), ...name, broker, isLagging } as const
+    this.#record(`replica ${this.#parts.bootId} ${++this.#lagCount}`, change)
+  }
+
+  #nameOf(group: GroupId) {
+    const found = this.#parts.group.metadata.partition(group)
+    if (found === undefined || isInternalTopic(found.topic.name)) return undefined
+    return { topic: found.topic.name, partition: found.placement.partition }
+  }
+
+  #compareBrokers(): void {
+    const { self, status, heartbeats, bootId: ownBootId } = this.#parts
+    for (const { id, state } of status.members()) {
+      const bootId = id === self ? ownBootId : (heartbeats.view?.peers.get(id)?.bootId ?? '')
+      const before = this.#brokers.get(id)
+      if (before?.state === state && before.bootId === bootId) continue
+      if (state === 'dead') this.#unheard.add(id)
+      else if (this.#unheard.has(id)) continue
+      const known = { state, bootId, changeCount: before?.bootId === bootId ? before.changeCount + 1 : 0 }
+      this.#brokers.set(id, known)
+      // Until its first heartbeat arrives, nothing is known about a broker.
+      if (this.caughtUpAtMs < Infinity && bootId !== '') this.#recordBroker(id, known)
+    }
+  }
+
+  #recordBroker(broker: BrokerId, { state, bootId, changeCount }: KnownBroker): void {
+    const { heartbeats, clock, wallMs } = this.#parts
+    let timeMs = wallMs()
+    let cause: BrokerCause | undefined = state === 'alive' && changeCount === 0 ? 'started' : undefined
+    if (state === 'dead') {
+      const { heardAtMs, isRefused } = heartbeats.lastContact(broker)
+      cause = isRefused ? 'process-ended' : 'silent'
+      if (heardAtMs > -Infinity) timeMs -= Math.round(clock.nowMs() - heardAtMs)
+    }
+    const key = `broker ${broker} ${bootId} ${changeCount} ${state}`
+    this.#record(key, { type: 'broker', timeMs, broker, state, cause })
+  }
+
+  #applied({ outcome, events }: MetadataApplied): void {
+    if (this.caughtUpAtMs === Infinity) return
+    for (const event of events) this.#metadataChanged(event)
+    const { metadata } = this.#parts.group
+    const before = this.#runningOperations
+    this.#runningOperations = metadata.runningOperations().map(({ id }) => id)
+    const named = outcome.kind === 'operation' ? [outcome.operation.id] : []
+    for (const id of new Set([...before, ...this.#runningOperations, ...named])) {
+      const operation = metadata.operation(id)
+      if (operation === undefined || (operation.state === 'running' && before.includes(id))) continue
+      const timeMs = operation.endedAtMs ?? operation.startedAtMs
+      this.#record(`operation ${id} ${operation.state}`, { type: 'operation', timeMs, operation })
+    }
+  }
+
+  #metadataChanged(event: MetadataEvent): void {
+    if (event.kind === 'broker-changed') return this.#compareBrokers()
+    if (event.kind === 'broker-removed') {
+      this.#brokers.delete(event.broker.id)
+      return this.#recordBroker(event.broker.id, {
+        state: 'removed',
+        bootId: event.broker.store,
+        changeCount: 0,
+      })
+    }
+    if (!('topic' in event) || event.kind === 'placement-changed' || isInternalTopic(event.topic.name)) return
+    const { id, name, revision, partitions, createdAtMs } = event.topic
+    const isNew = event.kind === 'partitions-created' && event.placements[0]?.partition === 0
+    const change = isNew ? 'created' : event.kind === 'topic-deleted' ? 'deleted' : 'altered'
+    this.#record(`topic ${id} ${revision} ${change}`, {
+      type: 'topic',
+      timeMs: isNew ? createdAtMs : this.#parts.wallMs(),
+      topic: name,
+      change,
+      partitionCount: partitions.length,
+    })
+  }
+}

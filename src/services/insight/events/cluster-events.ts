@@ -1,0 +1,220 @@
+import type { Registry } from '../../../replication/hosting/registry.ts'
+import type { Router } from '../../../replication/routing/router.ts'
+import { Throttle } from '../../../base/time/throttle.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
+import type {
+  BrokerChange,
+  BrokerSummary,
+  ClusterChange,
+  ClusterEvent,
+  ClusterFeedOptions,
+  ClusterSnapshot,
+} from '../port/cluster-events.ts'
+import type { Feed } from '../port/feed.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import { majority } from '../../../base/majority.ts'
+import { ChangeLog, isSecondHand, type KeyedChange } from './change-log.ts'
+import { PartitionStates } from './partition-states.ts'
+import { PeerReports, POLL_MS, type LedPartition, type Position, type Report } from './peer-reports.ts'
+import { ChangeRecorder, type RecorderParts } from './change-recorder.ts'
+
+/** A stalled peer must not delay the first snapshot for long. */
+const FIRST_REPORTS_MS = 500
+/** Between two batches of a feed, so that a burst of changes becomes one batch. */
+const PAUSE_MS = 25
+/** A newer peer may send types that this version does not know. */
+const CHANGE_TYPES: readonly string[] = ['broker', 'leader', 'controller', 'replica', 'topic', 'operation']
+
+interface Parts extends RecorderParts {
+  readonly registry: Registry
+  readonly router: Router
+}
+
+/** The feed of cluster events: this broker's own changes, merged with those of its peers. See DESIGN.md. */
+export class ClusterEvents {
+  readonly #parts: Parts
+  readonly #log = new ChangeLog()
+  readonly #recorder: ChangeRecorder
+  readonly #peers: PeerReports
+  readonly #throttle: Throttle
+  readonly #waiters = new Waiters<'own' | 'any' | 'pause'>()
+  readonly #latest = new Map<BrokerId, BrokerChange & { readonly timeMs: number }>()
+  /** It counts the changes of this broker's own report. */
+  #ownVersion = 0
+  /** It counts everything that can change a feed. */
+  #version = 0
+  #states: PartitionStates | undefined
+  #watcherCount = 0
+  #isStopped = false
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    this.#throttle = new Throttle(parts.clock)
+    this.#peers = new PeerReports({
+      calls: parts.router.calls,
+      clock: parts.clock,
+      peers: () => this.#liveBrokers().filter((id) => id !== parts.self),
+      report: (position, signal) => this.#report(position, signal),
+      onReport: (changes) => this.#merge(changes),
+    })
+    this.#recorder = new ChangeRecorder(parts, (key, change) => {
+      if (this.#add({ key, change }, true)) this.#ownChanged()
+    })
+    parts.replicaEvents.on('leaderState', () => this.#ownChanged())
+    parts.heartbeats.events.on('change', () => this.#followPeers())
+    parts.group.events.on('applied', () => this.#followPeers())
+  }
+
+  /** Call this once the broker has caught up with the metadata. */
+  caughtUp(): void {
+    this.#recorder.caughtUp()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#followPeers()
+    this.#waiters.wake('own')
+  }
+
+  async *watch(options: ClusterFeedOptions): Feed<ClusterEvent> {
+    const { clock, bootId } = this.#parts
+    const { signal } = options
+    if (this.#watcherCount++ === 0) this.#followPeers()
+    try {
+      await this.#peers.answered(FIRST_REPORTS_MS, signal)
+      const [cursorBootId, cursorSequence] = options.after?.split('.') ?? []
+      let sequence = cursorBootId === bootId ? Number(cursorSequence) : Number.NaN
+      let sent: string | undefined
+      const secondHand = new Set<string>()
+      const isOver = () => signal.aborted || this.#isStopped
+      let version = 0
+      const news = (): ClusterEvent[] => {
+        version = this.#version
+        const isReset = !this.#log.isComplete(sequence)
+        const state = this.#state(options)
+        const text = JSON.stringify(state)
+        const events: ClusterEvent[] = this.#changes(isReset ? undefined : sequence, secondHand, options)
+        if (isReset || text !== sent)
+          events.unshift({ type: 'snapshot', timeMs: this.#parts.wallMs(), isReset, ...state })
+        sent = text
+        sequence = this.#log.sequence
+        return events
+      }
+      while (!isOver()) {
+        const events = await this.#throttle.run(() => (isOver() ? [] : news()))
+        if (events.length > 0) yield { events, cursor: `${bootId}.${sequence}` }
+        await this.#waiters.next('pause', PAUSE_MS, clock, signal)
+        if (version === this.#version) await this.#waiters.next('any', POLL_MS, clock, signal)
+      }
+    } finally {
+      if (--this.#watcherCount === 0) this.#followPeers()
+    }
+  }
+
+  /**
+   * The visible changes after the sequence number, or else the whole history. Only the history includes followers' accounts
+   * of elections. `secondHand` remembers them, so that the leader's own account does not repeat the election.
+   */
+  #changes(
+    sequence: number | undefined,
+    secondHand: Set<string>,
+    { seesTopic, seesOperations }: ClusterFeedOptions,
+  ): ClusterChange[] {
+    if (sequence === undefined) secondHand.clear()
+    return this.#log.after(sequence ?? 0).flatMap(({ key, change }) => {
+      if (sequence !== undefined && (isSecondHand(change) || secondHand.delete(key))) return []
+      if (isSecondHand(change)) secondHand.add(key)
+      if (change.type === 'operation') return seesOperations() ? change : []
+      return 'topic' in change && !seesTopic(change.topic) ? [] : change
+    })
+  }
+
+  #state(options: ClusterFeedOptions): Omit<ClusterSnapshot, 'type' | 'timeMs' | 'isReset'> {
+    const { self, status, group } = this.#parts
+    const states = (this.#states ??= this.#partitionStates())
+    const { voters, metadata } = group
+    const brokers = status.members().map(({ id, publicUrl, state, membership, disk }): BrokerSummary => {
+      const latest = this.#latest.get(id)
+      const { timeMs: sinceMs, cause } = latest?.state === state ? latest : {}
+      const leaderCount = states.leaderCounts.get(id) ?? 0
+      const laggingCount = states.laggingCounts.get(id) ?? 0
+      const isVoter = voters.includes(id)
+      return { id, publicUrl, state, membership, disk, sinceMs, cause, isVoter, leaderCount, laggingCount }
+    })
+    const voting = brokers.filter(({ isVoter, state }) => isVoter && state !== 'dead' && state !== 'fenced')
+    return {
+      broker: self,
+      controller: status.controller(),
+      hasMajority: voting.length >= majority(voters.length),
+      brokers,
+      ...states.visible(options.seesTopic),
+      operations: options.seesOperations() ? metadata.runningOperations() : [],
+    }
+  }
+
+  #partitionStates(): PartitionStates {
+    const { self, group, router } = this.#parts
+    const reports = this.#liveBrokers().map(
+      (id) => [id, id === self ? this.#led() : this.#peers.ledBy(id)] as const,
+    )
+    return new PartitionStates(group.metadata.topics(), new Map(reports), (id) => router.leaderOf(id))
+  }
+
+  #liveBrokers(): BrokerId[] {
+    return this.#parts.status.members().flatMap(({ id, state }) => (state === 'dead' ? [] : id))
+  }
+
+  #led(): LedPartition[] {
+    return this.#parts.registry.led().map(({ group, paxos: { ballot }, history }) => {
+      return [group, ballot.config, ballot.round, history?.inSync.length ?? 1, ...(history?.lagging ?? [])]
+    })
+  }
+
+  async #report(known: Position | undefined, signal: AbortSignal | undefined): Promise<Report> {
+    const { bootId, clock } = this.#parts
+    const from = known?.bootId === bootId ? known : undefined
+    if (from?.version === this.#ownVersion && !this.#isStopped)
+      await this.#waiters.next('own', POLL_MS, clock, signal)
+    const own = this.#log.after(from?.sequence ?? 0).filter(({ isOwn }) => isOwn)
+    return {
+      position: { bootId, sequence: this.#log.sequence, version: this.#ownVersion },
+      changes: own.map(({ key, change }) => ({ key, change })),
+      led: this.#led(),
+    }
+  }
+
+  #merge(changes: readonly KeyedChange[]): void {
+    for (const keyed of changes) {
+      const { change } = keyed
+      // A peer that cannot reach a third broker would contradict this broker's own view.
+      const isOpinion = change.type === 'broker' && change.timeMs >= this.#recorder.caughtUpAtMs
+      if (!isOpinion && CHANGE_TYPES.includes(change.type)) this.#add(keyed, false)
+    }
+    this.#changed()
+  }
+
+  #add(keyed: KeyedChange, isOwn: boolean): boolean {
+    if (!this.#log.add(keyed, isOwn)) return false
+    const { change } = keyed
+    if (change.type === 'broker' && (isOwn || change.timeMs > (this.#latest.get(change.broker)?.timeMs ?? 0)))
+      this.#latest.set(change.broker, change)
+    return true
+  }
+
+  #followPeers(): void {
+    this.#peers.follow(this.#watcherCount > 0 && !this.#isStopped)
+    this.#changed()
+  }
+
+  #ownChanged(): void {
+    this.#ownVersion++
+    this.#waiters.wake('own')
+    this.#changed()
+  }
+
+  #changed(): void {
+    this.#version++
+    this.#states = undefined
+    this.#waiters.wake('any')
+  }
+}

@@ -1,0 +1,130 @@
+import { z } from 'zod'
+import { json, type Call } from '../../../replication/routing/call.ts'
+import type { CallTable } from '../../../replication/routing/call-table.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../base/ids.ts'
+import type { KeyedChange } from './change-log.ts'
+
+/** How long a peer holds a request while it has no news. */
+export const POLL_MS = 10_000
+const RETRY_MS = 500
+/** Between two requests to a peer, so that a burst of changes travels in few reports. */
+const PAUSE_MS = 25
+/** A report of many partitions is costly to make, so the pause grows with it. */
+const PAUSE_MS_PER_PARTITION = 0.05
+
+/** A partition that a broker leads. A tuple, because a report has thousands of them. */
+export type LedPartition = readonly [
+  group: GroupId,
+  config: number,
+  round: number,
+  inSyncCount: number,
+  ...lagging: BrokerId[],
+]
+
+const positionSchema = z.object({ bootId: z.string(), sequence: z.number(), version: z.number() })
+/** How much of a broker's news the asking broker has. */
+export type Position = z.infer<typeof positionSchema>
+
+export interface Report {
+  readonly position: Position
+  readonly changes: readonly KeyedChange[]
+  readonly led: readonly LedPartition[]
+}
+
+const changeSchema = z.object({
+  key: z.string(),
+  change: z.looseObject({ type: z.string(), timeMs: z.number() }),
+})
+/** It checks what the polling loop relies on, because an error there would end the broker. */
+const reportSchema = z.object({
+  position: positionSchema,
+  changes: z.array(z.custom<KeyedChange>((keyed) => changeSchema.safeParse(keyed).success)),
+  led: z.array(z.custom<LedPartition>(Array.isArray)),
+})
+
+interface Options {
+  readonly calls: CallTable
+  readonly clock: Clock
+  /** The other brokers that are alive. */
+  readonly peers: () => readonly BrokerId[]
+  /** This broker's own report, as soon as it has news beyond the position. */
+  readonly report: (position: Position | undefined, signal: AbortSignal | undefined) => Promise<Report>
+  readonly onReport: (changes: readonly KeyedChange[]) => void
+}
+
+interface Poll {
+  readonly stop: AbortController
+  hasAnswered: boolean
+  led: readonly LedPartition[] | undefined
+}
+
+/** Fetches the reports of the other brokers by long polling, but only while a client watches. */
+export class PeerReports {
+  readonly #options: Options
+  readonly #call: Call<Position | undefined, Report>
+  readonly #polls = new Map<BrokerId, Poll>()
+  readonly #waiters = new Waiters<'answer' | 'pause'>()
+
+  constructor(options: Options) {
+    this.#options = options
+    this.#call = options.calls.define({
+      name: 'cluster-changes',
+      request: json(positionSchema.optional()),
+      reply: json<Report>(reportSchema),
+      effect: () => 'read-only',
+      run: (position, { abort }) => options.report(position, abort?.signal),
+    })
+  }
+
+  /** Undefined if the broker has not reported, as one of an older version never does. */
+  ledBy(broker: BrokerId): readonly LedPartition[] | undefined {
+    return this.#polls.get(broker)?.led
+  }
+
+  /** Polls exactly the live peers, or none. */
+  follow(isWatched: boolean): void {
+    const peers = isWatched ? this.#options.peers() : []
+    for (const [broker, poll] of this.#polls) {
+      if (peers.includes(broker)) continue
+      poll.stop.abort()
+      this.#polls.delete(broker)
+    }
+    for (const broker of peers) {
+      if (this.#polls.has(broker)) continue
+      const poll = { stop: new AbortController(), hasAnswered: false, led: undefined }
+      this.#polls.set(broker, poll)
+      void this.#run(broker, poll)
+    }
+  }
+
+  /** Waits until each peer has answered or failed once, or the time is up. */
+  async answered(waitMs: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options
+    const untilMs = clock.nowMs() + waitMs
+    const isPending = () => [...this.#polls.values()].some((poll) => !poll.hasAnswered)
+    while (isPending() && clock.nowMs() < untilMs && !signal.aborted)
+      await this.#waiters.next('answer', untilMs - clock.nowMs(), clock, signal)
+  }
+
+  async #run(broker: BrokerId, poll: Poll): Promise<void> {
+    const { calls, clock, onReport } = this.#options
+    const { signal } = poll.stop
+    const context = { group: CONTROLLER_GROUP, timeoutMs: 2 * POLL_MS, abort: { signal } }
+    let position: Position | undefined
+    while (!signal.aborted) {
+      const report = await calls.at(broker, this.#call, position, context).catch(() => undefined)
+      if (signal.aborted) return
+      const hasNews =
+        report === undefined ? poll.led !== undefined : report.position.version !== position?.version
+      poll.hasAnswered = true
+      poll.led = report?.led
+      position = report?.position
+      if (hasNews) onReport(report?.changes ?? [])
+      this.#waiters.wake('answer')
+      const pauseMs = report === undefined ? RETRY_MS : PAUSE_MS + report.led.length * PAUSE_MS_PER_PARTITION
+      await this.#waiters.next('pause', pauseMs, clock, signal)
+    }
+  }
+}

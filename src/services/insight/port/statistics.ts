@@ -1,0 +1,69 @@
+import type { StageLatencies } from '../../../base/observability/stages.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { Topic } from '../../../base/topic.ts'
+
+/** Measurements of the whole cluster. No call fails because a broker is down: the result says what is missing. */
+export interface Statistics {
+  /** In the order of `topics`. It asks each broker once, however many there are. */
+  topics(topics: readonly Topic[]): Promise<readonly TopicStats[]>
+  rates(topics: readonly Topic[], query: RatesQuery): Promise<Rates>
+  histogram(topic: Topic, query: HistogramQuery): Promise<Histogram>
+  /** Contains the brokers that responded. */
+  brokers(): Promise<ReadonlyMap<BrokerId, BrokerStats>>
+}
+
+/** The sums cover only the partitions of which a replica responded. */
+export interface TopicStats {
+  readonly leaders: readonly (BrokerId | undefined)[]
+  readonly missingCount: number
+  readonly records: number
+  readonly sizeBytes: number
+  readonly recordsPerSecond: number
+  /** The records of the last 15 minutes. */
+  readonly recentRecords: number
+}
+
+export interface RatesQuery {
+  readonly by: 'broker' | 'topic'
+  readonly minutes: number
+}
+
+export interface Rates {
+  readonly fromMs: number
+  readonly stepMs: number
+  readonly stepCount: number
+  /** Earlier values may be too low, because all replicas of some partition have restarted since then. */
+  readonly completeFromMs: number
+  readonly missingCount: number
+  /** By the id of the broker or the name of the topic. A series without records may be absent. */
+  readonly series: ReadonlyMap<string, Series>
+}
+
+/** In records per second. */
+export interface Series {
+  readonly current: number
+  readonly values: readonly number[]
+}
+
+export interface HistogramQuery {
+  readonly partition: number | undefined
+  readonly fromMs: number | undefined
+  readonly toMs: number | undefined
+  readonly bucketsMax: number
+}
+
+export interface Histogram {
+  readonly fromMs: number
+  /** Exclusive. The last bucket ends here, even if that makes it shorter. */
+  readonly toMs: number
+  readonly bucketMs: number
+  readonly counts: readonly number[]
+  readonly missingPartitions: readonly number[]
+}
+
+export interface BrokerStats {
+  readonly diskFreeBytes: number | undefined
+  readonly diskSizeBytes: number | undefined
+  readonly recordsPerSecond: number
+  readonly stages: StageLatencies
+}

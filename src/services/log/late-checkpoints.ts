@@ -1,0 +1,142 @@
+import { configurationOf } from '../../consensus/paxos/membership/stop-sign.ts'
+import type { Checkpoint } from '../../consensus/paxos/state.ts'
+import { decodeRows } from '../../replication/storage/index/checkpoint-rows.ts'
+import { slot } from '../../base/ids.ts'
+import { invariant, InvariantError } from '../../base/invariant.ts'
+import type { AppliedBatch, RecordMachine } from './records/record-machine.ts'
+import type { ReplicaHost } from '../../replication/replica/replica-host.ts'
+import type { Replica } from '../../replication/replica/replica.ts'
+
+/** Trims that follow each other closely share one replay. */
+const DELAY_MS = 1_000
+/** The log start moves after at most this much, so that a full disk gets room early and a restart loses little work. */
+const STEP_BYTES = 256 * 1024 * 1024
+const PAGE_BYTES = 1024 * 1024
+const PAGE_SLOTS = 1_024
+
+/** A broker runs one replay at a time, because each holds a second copy of a state machine. */
+export class Replays {
+  #last: Promise<unknown> = Promise.resolve()
+
+  inTurn(replay: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(replay)
+    this.#last = done.catch(() => undefined)
+    return done
+  }
+}
+
+interface Parts {
+  readonly replica: Replica<AppliedBatch>
+  readonly machine: RecordMachine
+  readonly host: ReplicaHost
+  readonly replays: Replays
+  newMachine(): RecordMachine
+  /** Whether no in-sync follower needs the entries up to this slot from this replica. */
+  mayDrop(slot: number): boolean
+}
+
+/**
+ * Frees trimmed records where no TRIM entry has left a checkpoint (docs/protocol.md#trimming). It replays the log from an
+ * earlier checkpoint up to the first visible record, and starts the log there. Each replica does this on its own.
+ */
+export class LateCheckpoints {
+  readonly #parts: Parts
+  #isRunning = false
+  #isStopped = false
+  /** The monotonic time of the next replay. */
+  dueMs = Infinity
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  turnEnded(): void {
+    const { replica, machine, host } = this.#parts
+    if (this.#isRunning || replica.isMarking || machine.shownFrom <= replica.paxos.logStart.offset) {
+      this.dueMs = Infinity
+      return
+    }
+    const nowMs = host.loop.clock.nowMs()
+    this.dueMs = Math.min(this.dueMs, nowMs + DELAY_MS)
+    if (nowMs >= this.dueMs) void this.#run()
+  }
+
+  async #run(): Promise<void> {
+    const { replica, host, replays } = this.#parts
+    this.#isRunning = true
+    this.dueMs = Infinity
+    try {
+      await replays.inTurn(() => this.#step())
+    } catch (error) {
+      // A read fails if the log is trimmed, deleted or damaged. The store reports damage, and the next turn tries again.
+      if (error instanceof InvariantError) host.fatal(error)
+    }
+    this.#isRunning = false
+    replica.wake()
+  }
+
+  async #step(): Promise<void> {
+    const { replica, host } = this.#parts
+    const { shownFrom } = this.#parts.machine
+    const { checkpoints, logStart } = replica.paxos
+    if (this.#isStopped || shownFrom <= logStart.offset) return
+    // After a restart, checkpoints can lie above what has been applied.
+    const isBelow = (each: Checkpoint) => each.offset <= shownFrom && each.slot - 1 <= replica.appliedSlot
+    const base = checkpoints.findLast(isBelow) ?? logStart
+    const machine = await this.#restore(base)
+    const end = machine && (await this.#replay(machine, base, shownFrom))
+    if (machine === undefined || end === undefined || !this.#parts.mayDrop(end.slot - 1)) return
+    const snapshot = { slot: end.slot, machine: end, rows: machine.allRows() }
+    await new Promise<void>((resolve) =>
+      host.snapshots.take(this, snapshot, ({ parts }) => {
+        replica.startLogAt({ ...end, partCount: parts.length }, parts)
+        resolve()
+      }),
+    )
+  }
+
+  /** Undefined if the checkpoint was dropped meanwhile. */
+  async #restore(base: Checkpoint): Promise<RecordMachine | undefined> {
+    const { replica, host } = this.#parts
+    const parts: Uint8Array[] = []
+    while (parts.length < base.partCount) {
+      const part = await host.store.readPart(replica.group, base.slot, parts.length)
+      if (part === undefined) return undefined
+      parts.push(part)
+    }
+    const machine = this.#parts.newMachine()
+    const { offset: nextOffset, lastAppendedAtMs } = base
+    machine.restore(decodeRows(parts), { slot: slot(base.slot - 1), nextOffset, lastAppendedAtMs })
+    return machine
+  }
+
+  /** Applies the entries below `offset`, or one step of them. Undefined if they are not all on disk yet. */
+  async #replay(machine: RecordMachine, base: Checkpoint, offset: number): Promise<Checkpoint | undefined> {
+    const { replica, host } = this.#parts
+    let { chain, configuration, logBytes } = base
+    while (machine.nextOffset < offset && logBytes - base.logBytes < STEP_BYTES) {
+      const from = slot(machine.appliedSlot + 1)
+      const to = slot(Math.min(from + PAGE_SLOTS - 1, replica.appliedSlot))
+      const page = this.#isStopped ? [] : await host.store.readEntries(replica.group, from, to, PAGE_BYTES)
+      if (page.length === 0) return undefined
+      for (const entry of page) {
+        if (machine.nextOffset >= offset) break
+        machine.apply(entry)
+        chain = entry.chain
+        logBytes += entry.body.length
+        const next = configurationOf(entry)
+        if (next !== undefined && next.number > configuration.number) configuration = next
+      }
+      // The machine would otherwise remember every row that has changed.
+      machine.takeRows()
+    }
+    const { appliedSlot, nextOffset, lastAppendedAtMs } = machine
+    invariant(nextOffset <= offset, 'A trim ends between two batches.', offset)
+    const facts = { offset: nextOffset, lastAppendedAtMs, logBytes }
+    return { ...facts, slot: slot(appliedSlot + 1), chain, configuration, partCount: 0 }
+  }
+}

@@ -1,0 +1,59 @@
+import type { PaxosTuning } from '../../consensus/paxos/options.ts'
+import type { Paxos } from '../../consensus/paxos/paxos.ts'
+import type { Clock } from '../../base/time/clock.ts'
+
+type Observed = Pick<Paxos, 'backlogEnd' | 'commit' | 'isVoter' | 'knownCommit'>
+
+/** A commit index of another replica, and when this replica learned of it. */
+interface Sample {
+  readonly slot: number
+  readonly atMs: number
+}
+
+/** Decides whether the end of this replica's log may stand for the end of the partition (DESIGN.md#reading). */
+export class OwnLag {
+  readonly #paxos: Observed
+  readonly #clock: Pick<Clock, 'nowMs'>
+  #tuning: PaxosTuning
+  #sample: Sample | undefined
+  /** From the last contact with a leader. MaxLag excuses none of these entries, because their age is unknown. */
+  #backlogEnd = Infinity
+
+  constructor(paxos: Observed, clock: Pick<Clock, 'nowMs'>, tuning: PaxosTuning) {
+    this.#paxos = paxos
+    this.#clock = clock
+    this.#tuning = tuning
+  }
+
+  configure(tuning: PaxosTuning): void {
+    this.#tuning = tuning
+  }
+
+  /** Call this after each turn. */
+  observe(): void {
+    const paxos = this.#paxos
+    this.#backlogEnd = paxos.backlogEnd ?? this.#backlogEnd
+    if (this.#sample !== undefined && this.#sample.slot > paxos.commit) return
+    // One sample at a time is enough: the next one is taken when this slot is reached.
+    const slot = paxos.knownCommit
+    this.#sample = slot > paxos.commit ? { slot, atMs: this.#clock.nowMs() } : undefined
+  }
+
+  /** The log now ends at a checkpoint, which may be far below the end of the partition. */
+  wasReset(): void {
+    this.#backlogEnd = Infinity
+  }
+
+  /**
+   * True if this voter has caught up with a leader since it started, and has not heard of a lag beyond MaxLag. A replica
+   * without a vote does not track the leader, so it is never current.
+   */
+  get isCurrent(): boolean {
+    const { commit, isVoter, knownCommit } = this.#paxos
+    this.observe()
+    if (!isVoter || commit < this.#backlogEnd) return false
+    if (this.#sample === undefined) return true
+    const { maxLagMs, maxLagSlots } = this.#tuning
+    return knownCommit - commit <= maxLagSlots && this.#clock.nowMs() - this.#sample.atMs <= maxLagMs
+  }
+}

@@ -1,0 +1,113 @@
+import type { Holder } from '../../base/pools/holder.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from './port/log.ts'
+import type { Topic } from '../../base/topic.ts'
+import { SynodError } from '../../base/errors.ts'
+import type { PartitionLog } from './partition-log.ts'
+import { offsetTrimmed } from '../../replication/errors.ts'
+
+type InnerLog = Pick<PartitionLog, 'append' | 'trim' | 'read' | 'resolve'>
+
+/** What this broker has acknowledged in one partition: a trim up to `start`, and records below `end`. */
+interface Acknowledged {
+  start: number
+  end: number
+}
+
+const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0 }
+/** Exceeds the number of partitions in a cluster, so entries are evicted only after many topics were deleted. */
+const PARTITIONS_MAX = 100_000
+
+/**
+ * Adds read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
+ * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader.
+ */
+export class OwnWritesLog {
+  readonly #log: InnerLog
+  readonly #acknowledged = new Map<GroupId, Acknowledged>()
+
+  constructor(log: InnerLog) {
+    this.#log = log
+  }
+
+  async append(call: AppendRequest): ReturnType<InnerLog['append']> {
+    const receipt = await this.#log.append(call)
+    if (receipt.baseOffset !== undefined)
+      this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
+    return receipt
+  }
+
+  async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    const logStart = await this.#log.trim(topic, partition, beforeOffset)
+    this.#raise(groupOf(topic, partition), 'start', logStart)
+    return logStart
+  }
+
+  /**
+   * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway.
+   * Errors: those of `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable
+   * replica has applied it.
+   */
+  async read(call: ReadRequest): Promise<ReadResult> {
+    if (call.isFollowing === true) return this.#log.read(call)
+    const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
+    const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log.read(call))
+    if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
+    return {
+      ...read,
+      logStart: Math.max(start, read.logStart),
+      highWatermark: Math.max(end, read.highWatermark),
+    }
+  }
+
+  async resolve(
+    topic: Topic,
+    partition: number,
+    position: StartPosition,
+    freshness?: Freshness,
+    holder?: Holder,
+  ): Promise<number> {
+    const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
+    const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
+    const offset = await this.#log.resolve(topic, partition, position, wanted, holder)
+    return position.kind === 'offset' ? offset : Math.max(start, offset)
+  }
+
+  async #readIncluding(end: number, call: ReadRequest): Promise<ReadResult> {
+    const nearest = await this.#log.read({ ...call, waitMs: 0 })
+    const last = nearest.batches.at(-1)
+    // A page that is full before the replica's end would be no different at the leader.
+    const isFull = last !== undefined && last.baseOffset + last.recordCount < nearest.highWatermark
+    if (nearest.highWatermark >= end || isFull) return nearest
+    try {
+      return await this.#log.read({ ...call, freshness: including(end, call.freshness) })
+    } catch (error) {
+      // Committed records stay readable without a leader. The high watermark shows that more exist.
+      if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return nearest
+      throw error
+    }
+  }
+
+  #raise(group: GroupId, bound: keyof Acknowledged, offset: number): void {
+    let known = this.#acknowledged.get(group)
+    if (known === undefined) {
+      const [oldest] = this.#acknowledged.keys()
+      if (oldest !== undefined && this.#acknowledged.size === PARTITIONS_MAX)
+        this.#acknowledged.delete(oldest)
+      this.#acknowledged.set(group, (known = { ...NOTHING }))
+    }
+    known[bound] = Math.max(known[bound], offset)
+  }
+}
+
+function groupOf(topic: Topic, partition: number): GroupId {
+  return topic.partitions[partition]!.group
+}
+
+/** Tightens the requested freshness to include all records below `end`. */
+function including(end: number, asked: Freshness | undefined): Freshness {
+  return {
+    consistency: asked?.consistency ?? 'local',
+    afterOffset: Math.max(end - 1, asked?.afterOffset ?? 0),
+  }
+}

@@ -1,0 +1,244 @@
+import { isLeaderless, SynodError } from '../../base/errors.ts'
+import type { Traffic } from '../../base/observability/traffic.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import type { Holder } from '../../base/pools/holder.ts'
+import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { invariant } from '../../base/invariant.ts'
+import type {
+  AppendReceipt,
+  AppendRequest,
+  Freshness,
+  Log,
+  ReadRequest,
+  ReadResult,
+  StartPosition,
+} from './port/log.ts'
+import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import { replicaDamaged, topicDeleted } from '../../replication/errors.ts'
+import type { Placements } from '../../replication/hosting/group-kind.ts'
+import type { Registry } from '../../replication/hosting/registry.ts'
+import { encodeBatch } from './records/record-batch.ts'
+import { isDamagedHere } from '../../replication/replica/serve.ts'
+import type { Call } from '../../replication/routing/call.ts'
+import type { Caller, Router } from '../../replication/routing/router.ts'
+import { Partition } from './partition.ts'
+import { defineRecordCalls, dependsOnEnd, neededEnd } from './record-calls.ts'
+import { SharedWaits } from './shared-waits.ts'
+
+/** How long another broker may take for a read, on top of the read's own `waitMs`. */
+const READ_TIMEOUT_MS = 5_000
+
+/** Chooses the replica for each append and read: the local one, the leader, or another one if a disk is damaged. */
+export class PartitionLog implements Log {
+  readonly #registry: Registry
+  readonly #router: Router
+  readonly #metadata: Placements
+  readonly #traffic: Traffic
+  readonly #calls: ReturnType<typeof defineRecordCalls>
+  readonly #remoteReads: SharedWaits
+  readonly #produceTimeoutMs: number
+
+  constructor(
+    {
+      registry,
+      router,
+      metadata,
+      traffic,
+      clock,
+    }: { registry: Registry; router: Router; metadata: Placements; traffic: Traffic; clock: Clock },
+    disk: { readonly refusesWrites: boolean },
+    produceTimeoutMs: number,
+  ) {
+    this.#registry = registry
+    this.#router = router
+    this.#metadata = metadata
+    this.#traffic = traffic
+    this.#calls = defineRecordCalls(router.calls, registry, disk)
+    this.#remoteReads = new SharedWaits(clock, (request) => this.#readAtLeader(request))
+    this.#produceTimeoutMs = produceTimeoutMs
+  }
+
+  async append({
+    topic,
+    partition,
+    records,
+    idempotency,
+    expectedOffset,
+    acks,
+    holder,
+  }: AppendRequest): Promise<AppendReceipt> {
+    if (topic.config.closed) {
+      throw new SynodError('topic-closed', `Topic '${topic.name}' is closed and accepts no records.`, {
+        hint: `Open it with PATCH /v1/topics/${topic.name} {"config":{"closed":false}}.`,
+      })
+    }
+    const batch = encodeBatch({ records, appendedAtMs: 0, idempotency, expectedOffset })
+    const timeoutMs = this.#produceTimeoutMs
+    const request = { batch, acks, timeoutMs, isIdempotent: idempotency !== undefined, isShared: false }
+    const receipt = await this.#atLeader(topic, partition, this.#calls.append, request, timeoutMs, { holder })
+    if (!receipt.duplicate) this.#traffic.stored(topic.name, records.length, batch.length)
+    return receipt
+  }
+
+  async read(request: ReadRequest): Promise<ReadResult> {
+    const { topic, partition, fromOffset, recordsMax, bytesMax, freshness } = request
+    const placement = placementOf(topic, partition)
+    const needed = neededEnd(fromOffset, freshness)
+    try {
+      return await this.#nearest(placement.group, needed, freshness, {
+        needsEnd: false,
+        here: (local) => this.#readHere(local, request),
+        atLeader: () => this.#remoteReads.read(placement.group, request),
+      })
+    } catch (error) {
+      if (!isUnreadable(error) || !isLocal(freshness)) throw error
+      const anywhere = {
+        fromOffset,
+        recordsMax,
+        bytesMax,
+        waitMs: 0,
+        freshness: undefined,
+        isAnyReplica: true,
+      }
+      for await (const read of this.#askOthers(placement, this.#calls.read, anywhere))
+        if (read.batches.length > 0 && read.highWatermark >= needed) return read
+      throw replicaDamaged(`The records at offset ${fromOffset} cannot be read`, error)
+    }
+  }
+
+  async resolve(
+    topic: Topic,
+    partition: number,
+    position: StartPosition,
+    freshness?: Freshness,
+    holder?: Holder,
+  ): Promise<number> {
+    const placement = placementOf(topic, partition)
+    if (position.kind === 'offset') return position.offset
+    const { group } = placement
+    const { resolve } = this.#calls
+    const anywhere = { position, freshness, isAnyReplica: true }
+    try {
+      return await this.#nearest(group, neededEnd(0, freshness), freshness, {
+        needsEnd: dependsOnEnd(position),
+        here: async () => resolve.run(anywhere, { group, timeoutMs: READ_TIMEOUT_MS }),
+        atLeader: () =>
+          this.#atLeader(topic, partition, resolve, { ...anywhere, isAnyReplica: false }, READ_TIMEOUT_MS, {
+            holder,
+          }),
+      })
+    } catch (error) {
+      if (!isUnreadable(error) || !isLocal(freshness)) throw error
+      for await (const offset of this.#askOthers(placement, resolve, anywhere)) return offset
+      throw error
+    }
+  }
+
+  leaderOf(topic: Topic, partition: number): BrokerId | undefined {
+    return this.#router.leaderOf(placementOf(topic, partition).group)
+  }
+
+  /** Removes the records below `beforeOffset`, and resolves with the new start of the log. */
+  trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    return this.#atLeader(topic, partition, this.#calls.trim, beforeOffset, this.#produceTimeoutMs)
+  }
+
+  /**
+   * Uses the local replica if it has the offsets below `needed` and is current, and otherwise the leader. Without a
+   * leader, any replica serves the records that it has, but only a current one says where the log ends.
+   */
+  #nearest<Reply>(
+    group: GroupId,
+    needed: number,
+    freshness: Freshness | undefined,
+    ask: { needsEnd: boolean; here(local: Partition): Promise<Reply>; atLeader(): Promise<Reply> },
+  ): Promise<Reply> {
+    if (!isLocal(freshness)) return ask.atLeader()
+    const local = this.#localWith(group, needed)
+    if (local?.isCurrent === true && !this.#router.isCutOff(group)) return ask.here(local)
+    return ask.atLeader().catch((error: unknown) => {
+      if (!isLeaderless(error)) throw error
+      const lagging = this.#localWith(group, needed)
+      if (lagging !== undefined && (lagging.isCurrent || !ask.needsEnd)) return ask.here(lagging)
+      throw freshness?.afterOffset === undefined ? error : replicaBehind(freshness.afterOffset, error)
+    })
+  }
+
+  #localWith(group: GroupId, needed: number): Partition | undefined {
+    const local = this.#registry.get(group, Partition)
+    return local !== undefined && needed <= local.highWatermark ? local : undefined
+  }
+
+  #readAtLeader(request: ReadRequest): Promise<ReadResult> {
+    const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness } = request
+    const call = { fromOffset, recordsMax, bytesMax, waitMs, freshness, isAnyReplica: false }
+    return this.#atLeader(topic, partition, this.#calls.read, call, waitMs + READ_TIMEOUT_MS, request)
+  }
+
+  async #readHere(local: Partition, request: ReadRequest): Promise<ReadResult> {
+    const read = await local.read(request)
+    const isCutOff = !this.#router.reachesLeader(local.group)
+    return isCutOff ? { ...read, isLeaderless: true } : read
+  }
+
+  /** Asks the other replicas one at a time, and skips those that fail. */
+  async *#askOthers<Request, Reply>(
+    placement: PartitionPlacement,
+    call: Call<Request, Reply>,
+    request: Request,
+  ): AsyncGenerator<Reply> {
+    const { calls } = this.#router
+    for (const broker of this.#router.replicasOf(placement)) {
+      if (broker === calls.self) continue
+      const reply = await calls
+        .at(broker, call, request, { group: placement.group, timeoutMs: READ_TIMEOUT_MS })
+        .catch(() => undefined)
+      if (reply !== undefined) yield reply
+    }
+  }
+
+  async #atLeader<Request, Reply>(
+    topic: Topic,
+    partition: number,
+    call: Call<Request, Reply>,
+    request: Request,
+    timeoutMs: number,
+    caller?: Caller,
+  ): Promise<Reply> {
+    const placement = placementOf(topic, partition)
+    if (this.#isDeleted(placement)) throw topicDeleted(topic.name)
+    try {
+      return await this.#router.atLeader(placement, call, request, timeoutMs, caller)
+    } catch (error) {
+      throw isLeaderless(error) && this.#isDeleted(placement) ? topicDeleted(topic.name) : error
+    }
+  }
+
+  #isDeleted({ group }: PartitionPlacement): boolean {
+    return this.#metadata.groupStatus(group) === 'deleted'
+  }
+}
+
+/** It may be stale. The router knows where the partition has moved. */
+function placementOf(topic: Topic, partition: number): PartitionPlacement {
+  const placement = topic.partitions[partition]
+  invariant(placement?.partition === partition, 'The partition exists in the topic.', partition)
+  return placement
+}
+
+function isLocal(freshness: Freshness | undefined): boolean {
+  return freshness === undefined || freshness.consistency === 'local'
+}
+
+/** The disk of this broker, or of the leader that it asked, is damaged. */
+function isUnreadable(error: unknown): boolean {
+  return isDamagedHere(error) || (error instanceof SynodError && error.code === 'replica-damaged')
+}
+
+function replicaBehind(afterOffset: number, cause: unknown): SynodError {
+  return new SynodError(
+    'replica-behind',
+    `This broker does not have the record at offset ${afterOffset} yet, and reaches no leader.`,
+    { hint: 'Retry in a moment, or ask another broker.', retryAfterMs: 1_000, cause },
+  )
+}

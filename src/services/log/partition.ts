@@ -1,0 +1,374 @@
+import { Waiters } from '../../base/time/waiters.ts'
+import { slot, type GroupId } from '../../base/ids.ts'
+import type { ReadBounds, ReadResult } from './port/log.ts'
+import type { CommittedBatch, LogPlace } from './port/record.ts'
+import type { TopicConfig } from '../../base/topic-settings.ts'
+import { SynodError } from '../../base/errors.ts'
+import { formatBallot } from '../../consensus/paxos/ballot.ts'
+import { DEFAULT_TUNING, type PaxosTuning } from '../../consensus/paxos/options.ts'
+import { ENTRY_KIND, type Entry } from '../../consensus/paxos/state.ts'
+import type { OffsetMark } from '../../replication/storage/log-store.ts'
+import { TrimmedSlotError } from '../../replication/storage/storage-errors.ts'
+import type { GroupKind, GroupStart, HostedGroup } from '../../replication/hosting/group-kind.ts'
+import type { RecordTime } from './checkpoint-ages.ts'
+import { AllInSyncAcks } from './all-in-sync-acks.ts'
+import { coalesceBatches } from './records/coalesce.ts'
+import { offsetTrimmed, outOfRange } from '../../replication/errors.ts'
+import { onceIndexed } from './index-lag.ts'
+import { LateCheckpoints, Replays } from './late-checkpoints.ts'
+import { OwnLag } from './own-lag.ts'
+import { committedBatch, peekBatch, setAppendedAt } from './records/record-batch.ts'
+import { outcomeOf, type AppendOutcome } from './records/append-outcome.ts'
+import { RecordMachine, type AppliedBatch } from './records/record-machine.ts'
+import { RateHistory } from './rate-history.ts'
+import type { ReadLimits, ReadAhead } from './read-ahead.ts'
+import { Replica } from '../../replication/replica/replica.ts'
+import { RunningAppends } from './running-appends.ts'
+import type { TailCache, TailCacheView } from './tail-cache.ts'
+import { nextAppendTime } from './records/time-steps.ts'
+import { Trimming } from './trimming.ts'
+
+/** Shared by all partitions of a broker. */
+interface RecordResources {
+  readonly cache: TailCache
+  readonly ahead: ReadAhead
+  readonly time: RecordTime
+}
+
+type PartitionOptions = GroupStart &
+  RecordResources & { readonly config: TopicConfig; readonly replays: Replays }
+
+/** The kind of all groups that hold users' records. */
+export function recordsKind(resources: RecordResources): GroupKind<Partition> {
+  const replays = new Replays()
+  return {
+    open: (start, config) => new Partition({ ...start, ...resources, config, replays }),
+    replayMachine: (config) => new RecordMachine(config),
+  }
+}
+
+/** The limit of offset marks that one cache miss reads from the index. */
+const MARKS_COUNT_MAX = 512
+/** The limit of readers that wait for new records of one partition. */
+export const READERS_MAX = 100_000
+
+/** This broker's replica of one partition: appends records and reads committed batches. */
+export class Partition implements HostedGroup {
+  readonly group: GroupId
+  readonly replica: Replica<AppliedBatch>
+  readonly appends = new RunningAppends()
+  readonly #machine: RecordMachine
+  /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
+  readonly #shared: RecordResources & Pick<GroupStart, 'host'>
+  readonly #cache: TailCacheView
+  readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
+  readonly #allInSyncAcks: AllInSyncAcks
+  readonly #trimming: Trimming
+  readonly #lateCheckpoints: LateCheckpoints
+  readonly #ownLag: OwnLag
+  #rates: RateHistory
+  #stampedMs: number
+  #notifiedHighWatermark: number
+  #stopError: SynodError | undefined
+
+  constructor(options: PartitionOptions) {
+    this.group = options.group
+    const { host, cache, ahead, time, config, applied, replays } = options
+    this.#shared = { host, cache, ahead, time }
+    this.#cache = cache.open()
+    this.#machine = new RecordMachine(config)
+    this.#machine.restore(options.rows, applied)
+    this.#rates = new RateHistory(applied.lastAppendedAtMs)
+    this.#stampedMs = applied.lastAppendedAtMs
+    this.#notifiedHighWatermark = applied.nextOffset
+    const { clock } = host.loop
+    this.#allInSyncAcks = new AllInSyncAcks(clock)
+    this.replica = new Replica<AppliedBatch>({
+      ...options,
+      logBytes: applied.logBytes,
+      machine: this.#machine,
+      tuning: tuningOf(config),
+      listener: {
+        join: coalesceBatches,
+        stamp: (body) => this.#stamp(body),
+        applied: (entry, result) => this.#applied(entry, result),
+        turnEnded: () => this.#turnEnded(),
+        roleChanged: options.onLeaderChange,
+        wasReset: () => {
+          this.#cache.clear()
+          this.#ownLag.wasReset()
+          this.#rates = new RateHistory(this.#machine.lastAppendedAtMs)
+        },
+        dueMs: () => Math.min(this.#trimming.dueMs, this.#lateCheckpoints.dueMs),
+      },
+    })
+    this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
+    const own = { replica: this.replica, machine: this.#machine }
+    const search = {
+      offsetAt: (timeMs: number) => this.offsetAt(timeMs),
+      offsetAfter: async (bytes: number) => (await host.store.findBytes(this.group, bytes))?.baseOffset ?? 0,
+    }
+    this.#trimming = new Trimming({ ...own, config, clock, time, search })
+    this.#lateCheckpoints = new LateCheckpoints({
+      ...own,
+      host,
+      replays,
+      newMachine: () => new RecordMachine(config),
+      mayDrop: (last) => this.#trimming.mayDrop(last),
+    })
+  }
+
+  get highWatermark(): number {
+    return this.#machine.nextOffset
+  }
+
+  /** The first readable offset. Older records may still be on disk. */
+  get logStart(): number {
+    return Math.max(this.replica.paxos.logStart.offset, this.#machine.shownFrom)
+  }
+
+  /** If false, this replica may hold only the beginning of the log, and `highWatermark` is only a lower bound. */
+  get isCurrent(): boolean {
+    return this.#ownLag.isCurrent
+  }
+
+  get rates(): RateHistory {
+    return this.#rates
+  }
+
+  configure(config: TopicConfig): void {
+    this.replica.paxos.configure(tuningOf(config))
+    this.#ownLag.configure(tuningOf(config))
+    this.#trimming.configure(config)
+    this.replica.wake()
+  }
+
+  /**
+   * Stores an encoded batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also waits
+   * until it is durable on all in-sync replicas. Errors: 'topic-full', those of `Replica.propose` and `outcomeOf`.
+   */
+  async append(
+    body: Uint8Array,
+    options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
+  ): Promise<AppendOutcome> {
+    this.#trimming.checkRoom()
+    const { acks, timeoutMs } = options
+    const proposal = { kind: ENTRY_KIND.DATA, recordCount: peekBatch(body).recordCount, body, timeoutMs }
+    this.appends.enter()
+    try {
+      if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
+      const { clock } = this.#shared.host.loop
+      const deadlineMs = clock.nowMs() + timeoutMs
+      this.#allInSyncAcks.reserve()
+      try {
+        const { result, slot: at } = await this.replica.propose(proposal)
+        const outcome = outcomeOf(result)
+        const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
+        this.#checkAllAcks()
+        await isOnAll
+        return outcome
+      } finally {
+        this.#allInSyncAcks.release()
+      }
+    } finally {
+      this.appends.leave()
+    }
+  }
+
+  /** Reads committed batches from the one that contains `fromOffset`. Waits up to `waitMs` for the first. */
+  async read(bounds: ReadBounds): Promise<ReadResult> {
+    const from = bounds.fromOffset
+    this.#checkNotTrimmed(from)
+    if (from >= this.highWatermark && bounds.waitMs > 0)
+      await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
+    if (this.#stopError !== undefined) throw this.#stopError
+    const batches =
+      from < this.highWatermark ? await this.#unlessStopped(() => this.#readBatches(from, bounds)) : []
+    const read = { batches, logStart: this.logStart, highWatermark: this.highWatermark }
+    return this.isCurrent ? read : { ...read, isPartial: true }
+  }
+
+  /** The first offset appended at or after the time, or the high watermark. */
+  async offsetAt(timeMs: number): Promise<number> {
+    const { host, time } = this.#shared
+    const nowMs = time.nowMs()
+    const timeOf = (mark: OffsetMark) => this.#timeOf(mark, nowMs)
+    const find = () => this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
+    const end = this.highWatermark
+    let mark = await find()
+    if (mark === undefined && end > this.logStart) {
+      // The newest batches may match, but may not be in the index yet.
+      await this.marks(end - 1, 1)
+      mark = await find()
+    }
+    return Math.max(this.logStart, Math.min(mark?.baseOffset ?? end, this.highWatermark))
+  }
+
+  /** The batches from the one that holds a committed offset, with times that never fall. */
+  async marks(offset: number, countMax: number): Promise<readonly OffsetMark[]> {
+    const { host, time } = this.#shared
+    const marks = await this.#onceIndexed(offset, () => host.store.readMarks(this.group, offset, countMax))
+    const nowMs = time.nowMs()
+    return marks.map((mark) => ({ ...mark, appendedAtMs: this.#timeOf(mark, nowMs) }))
+  }
+
+  #timeOf({ baseOffset, appendedAtMs }: OffsetMark, nowMs: number): number {
+    return this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
+  }
+
+  /**
+   * Leader only. Hides records below `beforeOffset`, rounded down to a batch boundary, and returns the new log start.
+   * Their space is freed in the background. Errors: 'offset-out-of-range', those of `Replica.propose`.
+   */
+  async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
+    if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
+    if (beforeOffset <= this.logStart) return this.logStart
+    const bounds = { recordsMax: 1, bytesMax: 1 }
+    const [holding] = beforeOffset < this.highWatermark ? await this.#readBatches(beforeOffset, bounds) : []
+    await this.#trimming.hide(holding?.baseOffset ?? beforeOffset, timeoutMs)
+    return this.logStart
+  }
+
+  stop(error: SynodError): void {
+    this.#stopError = error
+    this.replica.stop(error)
+    this.#lateCheckpoints.stop()
+    this.#waiters.wakeThrough(Infinity)
+    this.#allInSyncAcks.giveUp()
+    this.#cache.clear()
+  }
+
+  /**
+   * Writes the leader's time into the batch. Time never goes back, unless the last timestamp is far in the future. That
+   * timestamp is current: a new leader accepts proposals only after its inherited entries are chosen.
+   */
+  #stamp(body: Uint8Array): void {
+    const nowMs = this.#shared.time.nowMs()
+    this.#stampedMs = Math.max(
+      nextAppendTime(this.#stampedMs, nowMs),
+      nextAppendTime(this.#machine.lastAppendedAtMs, nowMs),
+    )
+    setAppendedAt(body, this.#stampedMs)
+  }
+
+  /** If the partition stopped during the read, reports that instead of the missing data. */
+  async #unlessStopped<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read()
+    } catch (error) {
+      throw this.#stopError ?? error
+    }
+  }
+
+  /** Retries once if the log was trimmed during the read. */
+  async #retryIfTrimmed<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read()
+    } catch (error) {
+      if (!(error instanceof TrimmedSlotError)) throw error
+      return await read()
+    }
+  }
+
+  #readBatches(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
+    return this.#retryIfTrimmed(() => {
+      this.#checkNotTrimmed(from)
+      return this.#batchesFrom(from, limits)
+    })
+  }
+
+  #checkNotTrimmed(from: number): void {
+    if (from < this.logStart) throw offsetTrimmed(from, this.logStart)
+  }
+
+  #applied(entry: Entry, result: AppliedBatch): void {
+    if (result.kind !== 'appended') return
+    this.#rates.add(entry.origin.broker, result.appendedAtMs, result.recordCount)
+    const body = this.#shared.cache.bodyOf(entry.body)
+    this.#cache.add(committedBatch(body, result.baseOffset, placeOf(entry)))
+  }
+
+  #turnEnded(): void {
+    if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
+    this.#ownLag.observe()
+    this.#trimming.turnEnded()
+    this.#lateCheckpoints.turnEnded()
+    const highWatermark = this.highWatermark
+    if (highWatermark === this.#notifiedHighWatermark) return
+    this.#notifiedHighWatermark = highWatermark
+    this.#waiters.wakeThrough(highWatermark - 1)
+  }
+
+  async #batchesFrom(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
+    const cached = this.#cache.from(from, limits.recordsMax, limits.bytesMax)
+    if (cached !== undefined) return cached
+    const position = { group: this.group, offset: from }
+    const read = (more: ReadLimits) => this.#onceIndexed(from, () => this.#readFromDisk(from, more))
+    return this.#shared.ahead.read(position, limits, read)
+  }
+
+  #onceIndexed<Item>(offset: number, read: () => Promise<readonly Item[]>): Promise<readonly Item[]> {
+    return onceIndexed(this.#shared.host.loop.clock, () => {
+      if (this.#stopError !== undefined) throw this.#stopError
+      this.#checkNotTrimmed(offset)
+      return read()
+    })
+  }
+
+  /** Reads from disk. May exceed the limits a little. */
+  async #readFromDisk(
+    from: number,
+    { recordsMax, bytesMax }: ReadLimits,
+  ): Promise<readonly CommittedBatch[]> {
+    const { store } = this.#shared.host
+    const countMax = Math.min(MARKS_COUNT_MAX, recordsMax)
+    const marks = (await store.readMarks(this.group, from, countMax)).filter(
+      (mark) => mark.baseOffset < this.highWatermark,
+    )
+    const first = marks[0]
+    const last = marks.at(-1)
+    if (first === undefined || last === undefined) return []
+    const entries = await store.readEntries(this.group, slot(first.slot), slot(last.slot), bytesMax)
+    return this.#withOffsets(marks, entries)
+  }
+
+  /** Combines entries with their offsets. A slot without a mark added no records. */
+  #withOffsets(marks: readonly OffsetMark[], entries: readonly Entry[]): readonly CommittedBatch[] {
+    const bySlot = new Map(marks.map((mark) => [mark.slot, mark.baseOffset]))
+    const batches: CommittedBatch[] = []
+    for (const entry of entries) {
+      const baseOffset = bySlot.get(entry.slot)
+      if (baseOffset !== undefined)
+        batches.push(this.#cache.find(baseOffset) ?? committedBatch(entry.body, baseOffset, placeOf(entry)))
+    }
+    return batches
+  }
+
+  /** Appends do not wait for a voter that has left the in-sync set. */
+  #checkAllAcks(): void {
+    if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
+    const moment = this.#shared.host.loop.clock.moment()
+    const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)
+    this.#allInSyncAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
+  }
+}
+
+function placeOf(entry: Entry): LogPlace {
+  return { slot: entry.slot, ballot: formatBallot(entry.origin) }
+}
+
+function tuningOf(config: TopicConfig): PaxosTuning {
+  return {
+    ...DEFAULT_TUNING,
+    maxLagMs: config.maxLagMs,
+    maxLagSlots: config.maxLagSlots,
+    minInSync: config.minInSync ?? undefined,
+  }
+}
+
+function tooManyReaders(): SynodError {
+  return new SynodError('overloaded', `${READERS_MAX} readers are already waiting for this partition.`, {
+    hint: 'Read from another broker, or without waiting.',
+    retryAfterMs: 1_000,
+  })
+}

@@ -1,0 +1,103 @@
+import type { Holder } from '../../../base/pools/holder.ts'
+import type { BrokerId } from '../../../base/ids.ts'
+import type { CommittedBatch, Idempotency, RecordDraft } from './record.ts'
+import type { Topic } from '../../../base/topic.ts'
+
+/** Produce and read for every partition of the cluster. Each call works at any broker, and rejects with a SynodError. */
+export interface Log {
+  /**
+   * Stores all records atomically, and resolves when a majority has them on disk.
+   * Errors after which nothing is stored: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded', 'draining',
+   * 'producer-fenced', 'sequence-gap' {expectedSeq}, 'idempotency-key-reused', 'offset-mismatch' {highWatermark},
+   * 'topic-closed', 'topic-deleted'. After 'outcome-unknown' the records may be stored.
+   */
+  append(request: AppendRequest): Promise<AppendReceipt>
+  /**
+   * Returns committed batches, starting with the one that contains `fromOffset`.
+   * Errors: 'offset-trimmed' {logStart}, 'offset-out-of-range' {highWatermark}, 'topic-deleted', 'replica-behind',
+   * 'replica-damaged', 'no-leader'.
+   */
+  read(request: ReadRequest): Promise<ReadResult>
+  /** Converts a start position to an offset. Errors: 'no-leader', 'no-quorum', 'offset-out-of-range', 'replica-behind'. */
+  resolve(
+    topic: Topic,
+    partition: number,
+    position: StartPosition,
+    freshness?: Freshness,
+    holder?: Holder,
+  ): Promise<number>
+  /** The partition's leader as far as this broker knows. It is only a hint. */
+  leaderOf(topic: Topic, partition: number): BrokerId | undefined
+}
+
+/** How recent a read must be. The default is the local replica's committed records, plus all that this broker acknowledged. */
+export interface Freshness {
+  /** `leader` reads at the leader. `linearizable` also has a majority confirm that it still leads. */
+  readonly consistency: 'local' | 'leader' | 'linearizable'
+  /** The replica that serves the read must have the record at this offset. */
+  readonly afterOffset?: number | undefined
+}
+
+export interface AppendRequest {
+  readonly topic: Topic
+  readonly partition: number
+  readonly records: readonly RecordDraft[]
+  readonly idempotency: Idempotency | undefined
+  /** The offset that the first record must get. */
+  readonly expectedOffset: number | undefined
+  readonly acks: 'majority' | 'all'
+  /** Whose share is used if the call goes to another broker. Undefined for the broker's own work. */
+  readonly holder?: Holder | undefined
+}
+
+export interface AppendReceipt {
+  /** Undefined for a duplicate that was stored so long ago that its offset is no longer known. */
+  readonly baseOffset: number | undefined
+  readonly recordCount: number
+  readonly appendedAtMs: number
+  readonly duplicate: boolean
+  /** The slot that holds the records. It is missing for a duplicate, and if the leader is an older broker. */
+  readonly slot?: number
+  readonly leader: BrokerId
+}
+
+export interface ReadBounds {
+  readonly fromOffset: number
+  /** A read ends after the batch that reaches either limit, so it returns at least one batch if there is one. */
+  readonly recordsMax: number
+  readonly bytesMax: number
+  /** How long to wait for the first record. */
+  readonly waitMs: number
+  readonly signal: AbortSignal | undefined
+  /** Whose share the read uses at the disk, or on its way to another broker. Undefined for the broker's own work. */
+  readonly holder?: Holder | undefined
+}
+
+export interface ReadRequest extends ReadBounds {
+  readonly topic: Topic
+  readonly partition: number
+  readonly freshness?: Freshness | undefined
+  /** The caller keeps reading, so this read need not include the records that this broker has just acknowledged. */
+  readonly isFollowing?: boolean
+  readonly holder?: Holder | undefined
+}
+
+export interface ReadResult {
+  /** The first batch may begin before `fromOffset`; the caller skips those records. */
+  readonly batches: readonly CommittedBatch[]
+  readonly logStart: number
+  readonly highWatermark: number
+  /** The replica is not current, and no other could be asked. The log may go on far beyond `highWatermark`. */
+  readonly isPartial?: boolean
+  /** The replica reaches no leader, so other replicas may be receiving records that it does not get. */
+  readonly isLeaderless?: boolean
+}
+
+export type StartPosition =
+  | { readonly kind: 'earliest' }
+  | { readonly kind: 'latest' }
+  | { readonly kind: 'offset'; readonly offset: number }
+  /** The last `count` records. */
+  | { readonly kind: 'last'; readonly count: number }
+  /** The first record appended at or after the time. */
+  | { readonly kind: 'time'; readonly timeMs: number }

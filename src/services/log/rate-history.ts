@@ -1,0 +1,67 @@
+import type { BrokerId } from '../../base/ids.ts'
+
+/** Records are counted in intervals of this length. Interval n begins at n × INTERVAL_MS, in epoch time. */
+export const INTERVAL_MS = 5_000
+/** A replica remembers this many complete intervals, and the current one. */
+export const INTERVALS_MAX = 180
+/** A longer gap starts a new run, so that a rarely used partition stores no zeros. */
+const GAP_MAX = 8
+
+export function intervalAt(timeMs: number): number {
+  return Math.floor(timeMs / INTERVAL_MS)
+}
+
+/** The records that one leader appended in consecutive intervals. */
+export interface Run {
+  readonly leader: BrokerId
+  first: number
+  readonly counts: number[]
+}
+
+/**
+ * Counts the records of one partition by append time and by the leader that proposed them. Both are in the log, so all
+ * replicas count alike, and a replica that catches up counts each record at its original time.
+ */
+export class RateHistory {
+  /** All records that were appended after this time are counted. */
+  readonly completeFromMs: number
+  #runs: Run[] = []
+
+  constructor(completeFromMs: number) {
+    this.completeFromMs = completeFromMs
+  }
+
+  add(leader: BrokerId, appendedAtMs: number, recordCount: number): void {
+    const interval = intervalAt(appendedAtMs)
+    const run = this.#runs.at(-1)
+    const gap = run?.leader === leader ? interval - lastOf(run) : -1
+    if (run === undefined || gap < 0 || gap > GAP_MAX) {
+      this.#runs.push({ leader, first: interval, counts: [recordCount] })
+    } else {
+      for (let added = 0; added < gap; added++) run.counts.push(0)
+      run.counts[run.counts.length - 1]! += recordCount
+    }
+    if (gap !== 0) this.#expire(interval)
+  }
+
+  /** The runs that are still remembered in the interval `now`. */
+  runs(now: number): readonly Readonly<Run>[] {
+    if (this.#runs.length > 0) this.#expire(now)
+    return this.#runs
+  }
+
+  /** Also drops runs from the distant future, which a wrong clock has left behind. */
+  #expire(now: number): void {
+    const oldest = now - INTERVALS_MAX
+    this.#runs = this.#runs.filter((run) => lastOf(run) >= oldest && run.first <= now + INTERVALS_MAX)
+    for (const run of this.#runs) {
+      if (run.first >= oldest) continue
+      run.counts.splice(0, oldest - run.first)
+      run.first = oldest
+    }
+  }
+}
+
+function lastOf({ first, counts }: Run): number {
+  return first + counts.length - 1
+}

@@ -1,0 +1,185 @@
+import { z } from 'zod'
+import { SynodError } from '../../base/errors.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { AppendReceipt, Freshness, ReadBounds, ReadResult, StartPosition } from './port/log.ts'
+import type { LogPlace } from './port/record.ts'
+import { notLeader, outOfRange, replicaDamaged } from '../../replication/errors.ts'
+import type { Registry } from '../../replication/hosting/registry.ts'
+import { batchBody, committedBatch, peekBatch } from './records/record-batch.ts'
+import { isDamagedHere } from '../../replication/replica/serve.ts'
+import type { CallTable } from '../../replication/routing/call-table.ts'
+import { json, type Codec } from '../../replication/routing/call.ts'
+import { Partition } from './partition.ts'
+
+interface Append {
+  readonly batch: Uint8Array
+  readonly acks: 'majority' | 'all'
+  readonly timeoutMs: number
+  readonly isIdempotent: boolean
+  /**
+   * The transport or an earlier attempt still uses these bytes. The leader must copy them, because it writes its time into the
+   * batch and keeps it.
+   */
+  isShared: boolean
+}
+
+interface Consistency {
+  readonly freshness: Freshness | undefined
+  /** A follower may serve the call too. */
+  readonly isAnyReplica: boolean
+}
+
+const APPEND_OPTIONS = z.tuple([z.enum(['majority', 'all']), z.number()])
+const APPEND: Codec<Append> = {
+  encode: ({ acks, timeoutMs, batch }) => [[acks, timeoutMs], batch],
+  decode(options, batch) {
+    const [acks, timeoutMs] = APPEND_OPTIONS.parse(options)
+    const isIdempotent = peekBatch(batch).idempotency !== undefined
+    return { batch, acks, timeoutMs, isIdempotent, isShared: true }
+  },
+}
+
+type ReadHead = [number, number, [baseOffset: number, size: number, LogPlace?][], boolean?]
+
+const READ_RESULT: Codec<ReadResult> = {
+  encode({ batches, logStart, highWatermark, isPartial = false }) {
+    const bodies = batches.map(batchBody)
+    const sizes = batches.map(({ baseOffset, slot, ballot }, index) => [
+      baseOffset,
+      bodies[index]!.length,
+      { slot, ballot },
+    ])
+    return [[logStart, highWatermark, sizes, isPartial], ...bodies]
+  },
+  decode(head, bytes) {
+    const [logStart, highWatermark, sizes, isPartial = false] = head as ReadHead
+    let end = 0
+    const batches = sizes.map(([baseOffset, size, place]) =>
+      committedBatch(bytes.subarray(end, (end += size)), baseOffset, place),
+    )
+    return { batches, logStart, highWatermark, isPartial }
+  },
+}
+
+/** The calls that a replica of a partition serves. `PartitionLog` is their client. */
+export function defineRecordCalls(
+  calls: CallTable,
+  registry: Registry,
+  disk: { readonly refusesWrites: boolean },
+) {
+  return {
+    append: calls.define({
+      name: 'append',
+      request: APPEND,
+      reply: json<AppendReceipt>(),
+      effect: ({ isIdempotent }) => (isIdempotent ? 'idempotent' : 'not-idempotent'),
+      isOrdered: true,
+      async run(request, { group, timeoutMs }) {
+        const partition = registry.leading(group, Partition)
+        if (disk.refusesWrites) throw diskFull()
+        const batch = request.isShared ? Buffer.from(request.batch) : request.batch
+        request.isShared = true
+        const options = { acks: request.acks, timeoutMs: Math.min(request.timeoutMs, timeoutMs) }
+        return { ...(await partition.append(batch, options)), leader: calls.self }
+      },
+    }),
+    read: calls.define({
+      name: 'read',
+      request: json<Omit<ReadBounds, 'signal'> & Consistency>(),
+      reply: READ_RESULT,
+      effect: () => 'read-only',
+      async run(request, { group, abort }) {
+        const partition = await freshEnough(registry, group, request.fromOffset, request)
+        const read = partition.read({ ...request, signal: abort?.signal })
+        return mapDamage(read, `The records at offset ${request.fromOffset} cannot be read`)
+      },
+    }),
+    resolve: calls.define({
+      name: 'resolve',
+      request: json<{ readonly position: StartPosition } & Consistency>(),
+      reply: json<number>(),
+      effect: () => 'read-only',
+      run: async (request, { group }) =>
+        offsetOf(await freshEnough(registry, group, 0, request), request.position),
+    }),
+    trim: calls.define({
+      name: 'trim',
+      request: json(z.int().nonnegative()),
+      reply: json<number>(),
+      effect: () => 'idempotent',
+      async run(beforeOffset, { group, timeoutMs }) {
+        const partition = registry.leading(group, Partition)
+        // A new leader may not have applied its whole log yet.
+        if (beforeOffset > partition.highWatermark) await partition.replica.readBarrier()
+        return mapDamage(
+          partition.trim(beforeOffset, timeoutMs),
+          `The batch at offset ${beforeOffset} cannot be read`,
+        )
+      },
+    }),
+  }
+}
+
+/** The lowest high watermark with which a replica may serve a read. */
+export function neededEnd(fromOffset: number, freshness: Freshness | undefined): number {
+  return Math.max(fromOffset, (freshness?.afterOffset ?? -1) + 1)
+}
+
+/**
+ * Resolves when the local replica may serve the read (docs/protocol.md#reads). A deposed leader knows only an old end of the log,
+ * so a quorum must confirm the leader before it reports 'offset-out-of-range'.
+ */
+async function freshEnough(
+  registry: Registry,
+  group: GroupId,
+  fromOffset: number,
+  { freshness, isAnyReplica }: Consistency,
+): Promise<Partition> {
+  const partition =
+    (isAnyReplica ? registry.get(group, Partition) : undefined) ?? registry.leading(group, Partition)
+  const needed = neededEnd(fromOffset, freshness)
+  // A leader that has just started may not have applied its whole log yet.
+  const isUnsure = needed > partition.highWatermark || (!isAnyReplica && !partition.isCurrent)
+  if (freshness?.consistency === 'linearizable' || isUnsure) await partition.replica.readBarrier()
+  if (needed > partition.highWatermark) throw outOfRange(needed, partition.highWatermark)
+  return partition
+}
+
+/** A replica that holds only a part of the log cannot find such a position. */
+export function dependsOnEnd({ kind }: StartPosition): boolean {
+  return kind !== 'earliest' && kind !== 'offset'
+}
+
+async function offsetOf(partition: Partition, position: StartPosition): Promise<number> {
+  if (dependsOnEnd(position) && !partition.isCurrent) throw notLeader(partition.replica.paxos.leader)
+  switch (position.kind) {
+    case 'earliest':
+      return partition.logStart
+    case 'latest':
+      return partition.highWatermark
+    case 'offset':
+      return position.offset
+    case 'last':
+      return Math.max(partition.logStart, partition.highWatermark - position.count)
+    case 'time':
+      return mapDamage(partition.offsetAt(position.timeMs), 'The offset cannot be found')
+  }
+}
+
+/** Maps disk errors to 'replica-damaged', so that callers see no storage details. */
+function mapDamage<Result>(read: Promise<Result>, what: string): Promise<Result> {
+  return read.catch((error: unknown) => {
+    throw isDamagedHere(error) ? replicaDamaged(what, error) : error
+  })
+}
+
+function diskFull(): SynodError {
+  return new SynodError(
+    'disk-full',
+    "The leader's disk is nearly full and no other replica can lead; nothing was stored.",
+    {
+      hint: 'Free some space on one of the brokers, or lower the retention of a topic. Reads still work.',
+      retryAfterMs: 10_000,
+    },
+  )
+}

@@ -1,0 +1,74 @@
+import { SynodError } from '../../../base/errors.ts'
+import type { AppliedBatch } from './record-machine.ts'
+
+/** `baseOffset` is undefined for a duplicate whose offset is no longer remembered. */
+export interface AppendOutcome {
+  readonly baseOffset: number | undefined
+  readonly recordCount: number
+  readonly appendedAtMs: number
+  readonly duplicate: boolean
+  /** A duplicate has none: its own slot holds no records, and the original's is not remembered. */
+  readonly slot?: number
+}
+
+/** Converts the state machine's result to a receipt, or throws the corresponding error. */
+export function outcomeOf(result: AppliedBatch): AppendOutcome {
+  switch (result.kind) {
+    case 'appended': {
+      const { baseOffset, recordCount, appendedAtMs, slot } = result
+      return { baseOffset, recordCount, appendedAtMs, duplicate: false, slot }
+    }
+    case 'duplicate': {
+      const { baseOffset, recordCount, appendedAtMs } = result
+      return { baseOffset, recordCount, appendedAtMs, duplicate: true }
+    }
+    case 'fenced':
+      throw new SynodError(
+        'producer-fenced',
+        `A producer with epoch ${result.currentEpoch} has taken over.`,
+        {
+          hint: 'Stop this producer, or restart it with a higher Producer-Epoch.',
+          facts: { currentEpoch: result.currentEpoch },
+        },
+      )
+    case 'out-of-order':
+      throw new SynodError(
+        'sequence-gap',
+        `The next Producer-Seq of this producer in this partition is ${result.expectedSeq}.`,
+        {
+          hint: `Send the missing records first, from Producer-Seq ${result.expectedSeq}.`,
+          facts: { expectedSeq: result.expectedSeq },
+        },
+      )
+    case 'sequence-passed':
+      throw new SynodError(
+        'sequence-gap',
+        `This producer has already sent other records with Producer-Seq ${result.lastSeq} in this epoch.`,
+        {
+          hint: 'Send all outputs of one input record in one request, and wait for its response before you send the next.',
+          facts: { expectedSeq: result.lastSeq + 1 },
+        },
+      )
+    case 'gaps-differ':
+      throw new SynodError(
+        'invalid-parameter',
+        `This Producer-Id was first used ${result.hadGaps ? 'with' : 'without'} Producer-Gaps, and cannot change that.`,
+        { hint: 'Use another Producer-Id.' },
+      )
+    case 'key-reused':
+      throw new SynodError(
+        'idempotency-key-reused',
+        'This Idempotency-Key was already used for a different request.',
+        {
+          hint: 'Use a new key for each new request. Reuse a key only to retry the same request.',
+        },
+      )
+    case 'offset-mismatch':
+      throw new SynodError('offset-mismatch', `The next offset is ${result.highWatermark}.`, {
+        hint: `Read up to ${result.highWatermark}, then send again with Expected-Offset: ${result.highWatermark}.`,
+        facts: { highWatermark: result.highWatermark },
+      })
+    case 'control':
+      throw new SynodError('internal', 'The batch could not be read back.')
+  }
+}

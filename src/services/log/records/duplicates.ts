@@ -1,0 +1,69 @@
+import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
+import { unknownFeature } from '../../../base/feature-level.ts'
+import { decideKey, type KeyState } from './idempotency-keys.ts'
+import { APPEND, decideProducer, type Decision, type ProducerState } from './producers.ts'
+import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
+import { MalformedBatchError } from './record-codec.ts'
+
+/** The parts of a batch that deduplication needs. */
+export interface OfferedBatch extends BatchHeader {
+  /** `contentChecksum`, or 0 for a batch without idempotency fields. */
+  readonly checksum: number
+}
+
+/** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
+export function readOffered(body: Uint8Array): OfferedBatch {
+  const header = checkBatch(body)
+  const { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart } = header
+  const checksum = idempotency === undefined ? 0 : contentChecksum(body, header)
+  return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart, checksum }
+}
+
+/** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */
+export function batchOf(entry: Entry): OfferedBatch | undefined {
+  if (entry.kind !== ENTRY_KIND.DATA) return undefined
+  // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
+  if (hasUnknownFlag(entry.body)) throw unknownFeature(`batch flags ${entry.body[1]}`)
+  try {
+    const batch = readOffered(entry.body)
+    return batch.recordCount === entry.recordCount ? batch : undefined
+  } catch (error) {
+    if (error instanceof MalformedBatchError) return undefined
+    throw error
+  }
+}
+
+/** The applied state before the batch. */
+export interface DuplicateView {
+  producer(id: string): ProducerState | undefined
+  /** As seen by a batch appended at `atMs`. */
+  key(key: string, atMs: number): KeyState | undefined
+  /** The offset that the next record gets. */
+  readonly nextOffset: number
+}
+
+export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
+
+/** Decides whether the batch is already stored (docs/protocol.md#deduplication). A pure function. */
+export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
+  const { idempotency, recordCount, checksum } = batch
+  if (idempotency === undefined) return APPEND
+  if (idempotency.kind === 'producer') {
+    const { epoch, seq, gaps } = idempotency
+    return decideProducer(view.producer(idempotency.id), { epoch, seq, gaps, recordCount, checksum })
+  }
+  return decideKey(view.key(idempotency.key, atMs), {
+    fingerprint: idempotency.fingerprint,
+    recordCount,
+    checksum,
+  })
+}
+
+/** Checks for a duplicate before the expected offset, so that retrying a successful conditional append succeeds. */
+export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): Verdict {
+  const decision = decide(view, batch, atMs)
+  if (decision.kind !== 'append' || batch.expectedOffset === undefined) return decision
+  return batch.expectedOffset === view.nextOffset
+    ? decision
+    : { kind: 'offset-mismatch', highWatermark: view.nextOffset }
+}

@@ -1,0 +1,117 @@
+import { Buffer } from 'node:buffer'
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { APPEND, type Decision } from './producers.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
+import { StateTable } from './state-table.ts'
+import { TimeSteps } from './time-steps.ts'
+
+/** Limits the remembered keys by age and by number. Eviction depends only on the log. */
+export interface DedupWindow {
+  /** Measured in append time. */
+  readonly dedupWindowMs: number
+  readonly dedupWindowCount: number
+}
+
+/** Immutable. */
+export interface KeyState {
+  /** The 32 bytes as a latin1 string: a quarter of a Buffer's memory, and compared with ===. */
+  readonly fingerprint: string
+  readonly checksum: number
+  readonly recordCount: number
+  readonly baseOffset: number
+  readonly appendedAtMs: number
+  readonly slot: number
+}
+
+export interface KeyClaim {
+  readonly fingerprint: Uint8Array
+  readonly recordCount: number
+  readonly checksum: number
+}
+
+/**
+ * A different fingerprint means that the key was reused for another request. The same request can bring different
+ * records to this partition if the topic has gained partitions. These are appended, because treating them as duplicates
+ * could lose records.
+ */
+export function decideKey(state: KeyState | undefined, claim: KeyClaim): Decision {
+  if (state === undefined) return APPEND
+  if (state.fingerprint !== fingerprintText(claim.fingerprint)) return { kind: 'key-reused' }
+  if (state.checksum !== claim.checksum || state.recordCount !== claim.recordCount) return APPEND
+  const { baseOffset, recordCount, appendedAtMs } = state
+  return { kind: 'duplicate', baseOffset, recordCount, appendedAtMs }
+}
+
+export function fingerprintText(fingerprint: Uint8Array): string {
+  return asBuffer(fingerprint).toString('latin1')
+}
+
+/** Limits expiry per apply, so that the first append after a long pause does not block the event loop. */
+export const AGED_KEYS_PER_APPLY_MAX = 64
+
+/** The idempotency keys of one partition. The oldest is first, because corrected append time never decreases. */
+export class KeyTable extends StateTable<KeyState> {
+  readonly #window: DedupWindow
+  readonly #timeSteps: TimeSteps
+
+  constructor(window: DedupWindow, timeSteps = new TimeSteps()) {
+    invariant(
+      window.dedupWindowMs >= 0 && window.dedupWindowCount >= 1,
+      'A dedup window is not negative and holds one key.',
+    )
+    super(window.dedupWindowCount, {
+      prefix: 2,
+      encode: encodeState,
+      decode: decodeState,
+      slotOf: (state) => state.slot,
+    })
+    this.#window = window
+    this.#timeSteps = timeSteps
+  }
+
+  /** The key's state for a batch appended at `atMs`. An expired key is unknown, even if it has not been removed yet. */
+  get(key: string, atMs: number): KeyState | undefined {
+    const state = this.states.get(key)
+    return state !== undefined && this.#remembers(state, atMs) ? state : undefined
+  }
+
+  #remembers(state: KeyState, atMs: number): boolean {
+    const sinceMs = this.#timeSteps.correctedMs(state.baseOffset, state.appendedAtMs, atMs)
+    return atMs - sinceMs <= this.#window.dedupWindowMs
+  }
+
+  /** Called with the append time of each DATA entry. */
+  forgetAged(atMs: number): void {
+    let left = AGED_KEYS_PER_APPLY_MAX
+    for (const [key, state] of this.states) {
+      if (left-- === 0 || this.#remembers(state, atMs)) return
+      this.delete(key)
+    }
+  }
+}
+
+const STATE_BYTES = 62
+
+/** fingerprint 32 | checksum 4 | record count 2 | base offset 8 | appendedAt 8 | slot 8. */
+function encodeState(state: KeyState): Buffer {
+  const row = Buffer.allocUnsafe(STATE_BYTES)
+  row.write(state.fingerprint, 0, 'latin1')
+  let at = row.writeUInt32BE(state.checksum, 32)
+  at = row.writeUInt16BE(state.recordCount, at)
+  writeInt53(row, state.slot, writeInt53(row, state.appendedAtMs, writeInt53(row, state.baseOffset, at)))
+  return row
+}
+
+function decodeState(value: Uint8Array | undefined): KeyState {
+  invariant(value?.length === STATE_BYTES, 'A stored idempotency key has the expected length.')
+  const row = asBuffer(value)
+  return {
+    fingerprint: row.toString('latin1', 0, 32),
+    checksum: row.readUInt32BE(32),
+    recordCount: row.readUInt16BE(36),
+    baseOffset: readUint53(row, 38),
+    appendedAtMs: readUint53(row, 46),
+    slot: readUint53(row, 54),
+  }
+}

@@ -1,0 +1,196 @@
+import { Buffer } from 'node:buffer'
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
+import { StateTable } from './state-table.ts'
+
+/** Producers remembered per group (docs/protocol.md#deduplication). */
+export const PRODUCERS_MAX = 10_000
+/** Batches remembered per producer, and thus the number that a producer may have in flight. */
+export const REMEMBERED_BATCHES_MAX = 5
+
+/** Sequence numbers count records, and both ends are inclusive. With gaps, a whole batch has one number. */
+interface RememberedBatch {
+  readonly firstSeq: number
+  readonly lastSeq: number
+  /** Undefined if the batch repeated the work of an earlier epoch. */
+  readonly baseOffset: number | undefined
+  readonly appendedAtMs: number
+  /** `contentChecksum` of its body. */
+  readonly checksum: number
+}
+
+/** Immutable. */
+export interface ProducerState {
+  readonly epoch: number
+  readonly lastSeq: number
+  /** The highest number that any epoch has stored. Only a producer with gaps has it. */
+  readonly storedSeq?: number
+  /** The slot of its newest batch. It determines the eviction order. */
+  readonly lastSlot: number
+  /** Oldest first, of this epoch, 1 to `REMEMBERED_BATCHES_MAX`. */
+  readonly batches: readonly RememberedBatch[]
+}
+
+export interface ProducerClaim {
+  readonly epoch: number
+  readonly seq: number
+  readonly gaps?: boolean | undefined
+  readonly recordCount: number
+  readonly checksum: number
+}
+
+/** Only 'append' stores the batch. */
+export type Decision =
+  | { readonly kind: 'append' }
+  | Duplicate
+  | { readonly kind: 'fenced'; readonly currentEpoch: number }
+  | { readonly kind: 'out-of-order'; readonly expectedSeq: number }
+  | { readonly kind: 'sequence-passed'; readonly lastSeq: number }
+  | { readonly kind: 'gaps-differ'; readonly hadGaps: boolean }
+  | { readonly kind: 'key-reused' }
+
+/** If the original offset is no longer remembered, `baseOffset` is undefined and `appendedAtMs` is an upper bound. */
+interface Duplicate {
+  readonly kind: 'duplicate'
+  readonly baseOffset: number | undefined
+  readonly recordCount: number
+  readonly appendedAtMs: number
+}
+
+export const APPEND: Decision = { kind: 'append' }
+
+/**
+ * See docs/protocol.md#deduplication. A producer may start with any epoch, and each epoch starts at sequence 0. A batch
+ * entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching it is
+ * rejected, because treating it as a duplicate would silently lose records.
+ */
+export function decideProducer(state: ProducerState | undefined, claim: ProducerClaim): Decision {
+  const hadGaps = state?.storedSeq !== undefined
+  if (state !== undefined && hadGaps !== (claim.gaps === true)) return { kind: 'gaps-differ', hadGaps }
+  if (claim.gaps === true) return state === undefined ? APPEND : decideWithGaps(state, claim)
+  if (state === undefined || claim.epoch > state.epoch) {
+    return claim.seq === 0 ? APPEND : { kind: 'out-of-order', expectedSeq: 0 }
+  }
+  if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
+  const expectedSeq = state.lastSeq + 1
+  if (claim.seq === expectedSeq) return APPEND
+  const lastSeq = claim.seq + claim.recordCount - 1
+  const { recordCount } = claim
+  for (const batch of state.batches) {
+    if (batch.firstSeq !== claim.seq || batch.lastSeq !== lastSeq || batch.checksum !== claim.checksum)
+      continue
+    return { kind: 'duplicate', baseOffset: batch.baseOffset, recordCount, appendedAtMs: batch.appendedAtMs }
+  }
+  const oldest = state.batches[0]!
+  if (lastSeq >= oldest.firstSeq) return { kind: 'out-of-order', expectedSeq }
+  return { kind: 'duplicate', baseOffset: undefined, recordCount, appendedAtMs: oldest.appendedAtMs }
+}
+
+/**
+ * Numbers continue across epochs. A new epoch may repeat earlier numbers with any content, because repeated work need not
+ * give the same bytes. Within an epoch only an exact retry is a duplicate: anything else would be lost silently.
+ */
+function decideWithGaps(state: ProducerState, claim: ProducerClaim): Decision {
+  if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
+  if (claim.seq > state.storedSeq!) return APPEND
+  const { batches, lastSeq } = state
+  const { recordCount } = claim
+  const isForgotten = batches.length === REMEMBERED_BATCHES_MAX && claim.seq < batches[0]!.firstSeq
+  if (isNewClaim(state, claim) || isForgotten)
+    return {
+      kind: 'duplicate',
+      baseOffset: undefined,
+      recordCount,
+      appendedAtMs: batches.at(-1)!.appendedAtMs,
+    }
+  const same = batches.find((batch) => batch.firstSeq === claim.seq && batch.checksum === claim.checksum)
+  if (same === undefined) return { kind: 'sequence-passed', lastSeq }
+  return { kind: 'duplicate', baseOffset: same.baseOffset, recordCount, appendedAtMs: same.appendedAtMs }
+}
+
+/** Whether a claim that is not fenced comes after all that the producer has sent, so that it cannot be a retry. */
+export function isNewClaim(state: ProducerState, claim: ProducerClaim): boolean {
+  return claim.epoch > state.epoch || claim.seq > state.lastSeq
+}
+
+/** The state after a new claim was accepted at `position`. */
+export function afterAppend(
+  state: ProducerState | undefined,
+  claim: ProducerClaim,
+  position: { readonly slot: number; readonly baseOffset: number | undefined; readonly appendedAtMs: number },
+): ProducerState {
+  const lastSeq = claim.gaps === true ? claim.seq : claim.seq + claim.recordCount - 1
+  const { baseOffset, appendedAtMs } = position
+  const batch = { firstSeq: claim.seq, lastSeq, baseOffset, appendedAtMs, checksum: claim.checksum }
+  const before = state?.epoch === claim.epoch ? state.batches.slice(1 - REMEMBERED_BATCHES_MAX) : []
+  const next = { epoch: claim.epoch, lastSeq, lastSlot: position.slot, batches: [...before, batch] }
+  return claim.gaps === true ? { ...next, storedSeq: Math.max(lastSeq, state?.storedSeq ?? 0) } : next
+}
+
+/** The producers of one partition. */
+export class ProducerTable extends StateTable<ProducerState> {
+  constructor() {
+    super(PRODUCERS_MAX, {
+      prefix: 1,
+      encode: encodeState,
+      decode: decodeState,
+      slotOf: (state) => state.lastSlot,
+    })
+  }
+
+  get(id: string): ProducerState | undefined {
+    return this.states.get(id)
+  }
+}
+
+const STATE_BYTES = 17
+const REMEMBERED_BYTES = 36
+const NO_OFFSET = Number.MAX_SAFE_INTEGER
+
+/**
+ * epoch 8 | last slot 8 | batch count 1 | each: first seq 8, last seq 8, base offset 8, appendedAt 8, checksum 4 |
+ * only with gaps: stored seq 8.
+ */
+function encodeState(state: ProducerState): Buffer {
+  const row = Buffer.allocUnsafe(
+    STATE_BYTES + REMEMBERED_BYTES * state.batches.length + (state.storedSeq === undefined ? 0 : 8),
+  )
+  let at = writeInt53(row, state.lastSlot, writeInt53(row, state.epoch, 0))
+  at = row.writeUInt8(state.batches.length, at)
+  for (const batch of state.batches) {
+    at = writeInt53(row, batch.lastSeq, writeInt53(row, batch.firstSeq, at))
+    at = writeInt53(row, batch.appendedAtMs, writeInt53(row, batch.baseOffset ?? NO_OFFSET, at))
+    at = row.writeUInt32BE(batch.checksum, at)
+  }
+  if (state.storedSeq !== undefined) writeInt53(row, state.storedSeq, at)
+  return row
+}
+
+function decodeState(value: Uint8Array | undefined): ProducerState {
+  invariant(value !== undefined && value.length >= STATE_BYTES, 'A stored producer has a state.')
+  const row = asBuffer(value)
+  const count = row[16]!
+  const end = STATE_BYTES + REMEMBERED_BYTES * count
+  const hasGaps = row.length === end + 8
+  const isWhole = count >= 1 && count <= REMEMBERED_BATCHES_MAX && (row.length === end || hasGaps)
+  invariant(isWhole, 'A stored producer state has the expected length.')
+  const batches: RememberedBatch[] = []
+  for (let at = STATE_BYTES; at < end; at += REMEMBERED_BYTES) {
+    const baseOffset = readUint53(row, at + 16)
+    batches.push({
+      firstSeq: readUint53(row, at),
+      lastSeq: readUint53(row, at + 8),
+      baseOffset: baseOffset === NO_OFFSET ? undefined : baseOffset,
+      appendedAtMs: readUint53(row, at + 24),
+      checksum: row.readUInt32BE(at + 32),
+    })
+  }
+  return {
+    epoch: readUint53(row, 0),
+    lastSlot: readUint53(row, 8),
+    lastSeq: batches.at(-1)!.lastSeq,
+    batches,
+    ...(hasGaps && { storedSeq: readUint53(row, end) }),
+  }
+}

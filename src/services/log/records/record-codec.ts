@@ -1,0 +1,296 @@
+import { Buffer, isUtf8 } from 'node:buffer'
+import {
+  CONTENT_TYPE_BYTES_MAX,
+  type RecordDraft,
+  type RecordForm,
+  type RecordHeader,
+  type StoredRecord,
+  type TextOrBytes,
+} from '../port/record.ts'
+import { SynodError } from '../../../base/errors.ts'
+
+/** Limits of the stored format. The API and topic settings may impose lower ones. */
+export const VALUE_BYTES_MAX = 8 * 1024 * 1024
+export const KEY_BYTES_MAX = 64 * 1024
+export const HEADERS_PER_RECORD_MAX = 128
+export const HEADER_NAME_BYTES_MAX = 256
+export const HEADER_VALUE_BYTES_MAX = 32 * 1024
+
+/**
+ * One record of RecordBatch version 1, big-endian; its length is stored in the batch's header.
+ *
+ * | bytes     | what                                                                                  |
+ * |-----------|---------------------------------------------------------------------------------------|
+ * | 1         | form in bits 0-1; bits 2-5: timestamp, key, content type, headers follow; 6-7 zero     |
+ * | 8         | the producer's timestamp, signed epoch milliseconds                                    |
+ * | 4 + n     | key                                                                                    |
+ * | 2 + n     | content type                                                                           |
+ * | 2, then each 2 + n, 2 + n | header count, then name and value                                      |
+ * | the rest  | value, empty for a tombstone                                                           |
+ */
+const FORMS: readonly RecordForm[] = ['json', 'text', 'bytes', 'tombstone']
+const FORM_MASK = 0b11
+const TOMBSTONE = 3
+const HAS_TIMESTAMP = 1 << 2
+const HAS_KEY = 1 << 3
+const HAS_CONTENT_TYPE = 1 << 4
+const HAS_HEADERS = 1 << 5
+const UNUSED_MASK = 0b11000000
+
+function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {
+  throw new SynodError(code, detail, { hint })
+}
+
+function boundedLength(text: TextOrBytes, what: string, bytesMax: number): number {
+  const bytes = Buffer.byteLength(text)
+  if (bytes > bytesMax) {
+    reject('invalid-field', `The ${what} has ${bytes} bytes.`, `A ${what} has at most ${bytesMax} bytes.`)
+  }
+  return bytes
+}
+
+/** The number of bytes that `writeRecord` writes. Errors: 'invalid-field' or 'record-too-large' beyond the limits. */
+export function recordLength(record: RecordDraft): number {
+  let length = 1 + record.value.length
+  if (record.value.length > VALUE_BYTES_MAX) {
+    const hint = `A value has at most ${VALUE_BYTES_MAX} bytes; store larger things elsewhere and produce a link.`
+    reject('record-too-large', `The value has ${record.value.length} bytes.`, hint)
+  }
+  if (record.form === 'tombstone' && record.value.length > 0) {
+    reject('invalid-field', 'A tombstone has a value.', 'Leave the value out, or choose another form.')
+  }
+  if (record.timestampMs !== undefined) {
+    if (!Number.isSafeInteger(record.timestampMs)) {
+      reject(
+        'invalid-field',
+        `The timestamp ${record.timestampMs} is not an integer.`,
+        'Give whole milliseconds.',
+      )
+    }
+    length += 8
+  }
+  if (record.key !== undefined) length += 4 + boundedLength(record.key, 'key', KEY_BYTES_MAX)
+  if (record.contentType !== undefined) {
+    length += 2 + boundedLength(record.contentType, 'content type', CONTENT_TYPE_BYTES_MAX)
+  }
+  if (record.headers.length > 0) length += headersLength(record.headers)
+  return length
+}
+
+function headersLength(headers: RecordDraft['headers']): number {
+  if (headers.length > HEADERS_PER_RECORD_MAX) {
+    const hint = `A record has at most ${HEADERS_PER_RECORD_MAX} headers.`
+    reject('invalid-field', `A record has ${headers.length} headers.`, hint)
+  }
+  let length = 2
+  for (const [name, value] of headers) {
+    length += 4 + boundedLength(name, 'header name', HEADER_NAME_BYTES_MAX)
+    length += boundedLength(value, 'header value', HEADER_VALUE_BYTES_MAX)
+  }
+  return length
+}
+
+/** Returns the number of bytes written. */
+function writeField(into: Buffer, field: TextOrBytes, at: number): number {
+  if (typeof field === 'string') return into.write(field, at)
+  into.set(field, at)
+  return field.length
+}
+
+function writeField16(into: Buffer, field: TextOrBytes, at: number): number {
+  const length = writeField(into, field, at + 2)
+  into.writeUInt16BE(length, at)
+  return at + 2 + length
+}
+
+/** Writes a record that `recordLength` has validated. Returns the position after it. */
+export function writeRecord(into: Buffer, record: RecordDraft, start: number): number {
+  let flags = FORMS.indexOf(record.form)
+  let at = start + 1
+  if (record.timestampMs !== undefined) {
+    flags |= HAS_TIMESTAMP
+    at = writeInt53(into, record.timestampMs, at)
+  }
+  if (record.key !== undefined) {
+    flags |= HAS_KEY
+    const length = writeField(into, record.key, at + 4)
+    into.writeUInt32BE(length, at)
+    at += 4 + length
+  }
+  if (record.contentType !== undefined) {
+    flags |= HAS_CONTENT_TYPE
+    at = writeField16(into, record.contentType, at)
+  }
+  if (record.headers.length > 0) {
+    flags |= HAS_HEADERS
+    at = into.writeUInt16BE(record.headers.length, at)
+    for (const [name, value] of record.headers) at = writeField16(into, value, writeField16(into, name, at))
+  }
+  into[start] = flags
+  into.set(record.value, at)
+  return at + record.value.length
+}
+
+/** Reads the fields of one record, with bounds checks. */
+class RecordReader {
+  readonly #bytes: Buffer
+  readonly #end: number
+  #at: number
+
+  constructor(bytes: Buffer, start: number, end: number) {
+    this.#bytes = bytes
+    this.#at = start
+    this.#end = end
+  }
+
+  get at(): number {
+    return this.#at
+  }
+
+  /** Skips `length` bytes and returns their start. */
+  take(length: number): number {
+    const start = this.#at
+    requireForm(start + length <= this.#end, 'A field ends after its record.')
+    this.#at = start + length
+    return start
+  }
+
+  flags(): number {
+    const flags = this.#bytes[this.take(1)]!
+    requireForm((flags & UNUSED_MASK) === 0, 'A record has an unknown flag.')
+    return flags
+  }
+
+  timestamp(): number {
+    return readInt53(this.#bytes, this.take(8))
+  }
+
+  length16(max: number): number {
+    const length = this.#bytes.readUInt16BE(this.take(2))
+    requireForm(length <= max, 'A field of a record exceeds its limit.')
+    return length
+  }
+
+  keyLength(): number {
+    const length = this.#bytes.readUInt32BE(this.take(4))
+    requireForm(length <= KEY_BYTES_MAX, 'A key exceeds its limit.')
+    return length
+  }
+
+  textOrBytes(length: number): TextOrBytes {
+    const text = this.text(length)
+    // Invalid UTF-8 always decodes to a replacement character, so ordinary text needs no validation.
+    if (!text.includes('\ufffd')) return text
+    const bytes = this.#bytes.subarray(this.#at - length, this.#at)
+    return isUtf8(bytes) ? text : bytes
+  }
+
+  text(length: number): string {
+    const start = this.take(length)
+    return this.#bytes.toString('utf8', start, start + length)
+  }
+}
+
+/** Throws `MalformedBatchError` unless `readRecord` would succeed on these bytes. Allocates no strings. */
+export function checkEncoding(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  onHeaderName?: (start: number, end: number) => void,
+): void {
+  const reader = new RecordReader(bytes, start, end)
+  const flags = reader.flags()
+  if (flags & HAS_TIMESTAMP) reader.timestamp()
+  if (flags & HAS_KEY) reader.take(reader.keyLength())
+  if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
+  if (flags & HAS_HEADERS) {
+    const count = reader.length16(HEADERS_PER_RECORD_MAX)
+    for (let index = 0; index < count; index++) {
+      const nameStart = reader.take(reader.length16(HEADER_NAME_BYTES_MAX))
+      onHeaderName?.(nameStart, reader.at)
+      reader.take(reader.length16(HEADER_VALUE_BYTES_MAX))
+    }
+  }
+  checkValueLength(flags, end - reader.at)
+}
+
+export function hasHeaders(bytes: Buffer, start: number): boolean {
+  return (bytes[start]! & HAS_HEADERS) !== 0
+}
+
+function checkValueLength(flags: number, length: number): void {
+  requireForm(length <= VALUE_BYTES_MAX, 'A value exceeds its limit.')
+  requireForm((flags & FORM_MASK) !== TOMBSTONE || length === 0, 'A tombstone has a value.')
+}
+
+/** Decodes one record. Its value is a view into `bytes`. `appendedAtMs` is the default for its timestamp. */
+export function readRecord(
+  bytes: Buffer,
+  position: {
+    readonly start: number
+    readonly end: number
+    readonly offset: number
+    readonly appendedAtMs: number
+  },
+): StoredRecord {
+  const reader = new RecordReader(bytes, position.start, position.end)
+  const flags = reader.flags()
+  const timestampMs = flags & HAS_TIMESTAMP ? reader.timestamp() : position.appendedAtMs
+  const key = flags & HAS_KEY ? reader.textOrBytes(reader.keyLength()) : undefined
+  const contentType =
+    flags & HAS_CONTENT_TYPE ? reader.text(reader.length16(CONTENT_TYPE_BYTES_MAX)) : undefined
+  const headers = flags & HAS_HEADERS ? readHeaders(reader) : NO_HEADERS
+  checkValueLength(flags, position.end - reader.at)
+  const value = bytes.subarray(reader.at, position.end)
+  return {
+    offset: position.offset,
+    form: FORMS[flags & FORM_MASK]!,
+    key,
+    value,
+    contentType,
+    timestampMs,
+    headers,
+  }
+}
+
+const NO_HEADERS: StoredRecord['headers'] = []
+
+function readHeaders(reader: RecordReader): StoredRecord['headers'] {
+  const headers: RecordHeader[] = []
+  const count = reader.length16(HEADERS_PER_RECORD_MAX)
+  for (let index = 0; index < count; index++) {
+    const name = reader.text(reader.length16(HEADER_NAME_BYTES_MAX))
+    headers.push([name, reader.textOrBytes(reader.length16(HEADER_VALUE_BYTES_MAX))])
+  }
+  return headers
+}
+
+/** A batch does not follow its layout. Bodies come from the network, so this is an expected error. */
+export class MalformedBatchError extends Error {
+  override readonly name = 'MalformedBatchError'
+}
+
+export function requireForm(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new MalformedBatchError(message)
+}
+
+/** Writes a safe integer as 8 bytes, big-endian, two's complement. Returns the position after it. */
+export function writeInt53(into: Buffer, value: number, at: number): number {
+  into.writeInt32BE(Math.floor(value / 2 ** 32), at)
+  return into.writeUInt32BE(value >>> 0, at + 4)
+}
+
+/** Reads what `writeInt53` wrote; throws `MalformedBatchError` past the end or past 2^53-1. */
+export function readInt53(from: Buffer, at: number): number {
+  requireForm(at + 8 <= from.length, 'A number ends after the body.')
+  const value = from.readInt32BE(at) * 2 ** 32 + from.readUInt32BE(at + 4)
+  requireForm(Number.isSafeInteger(value), 'A number is beyond 2^53-1.')
+  return value
+}
+
+/** As `readInt53`, and not negative. */
+export function readUint53(from: Buffer, at: number): number {
+  const value = readInt53(from, at)
+  requireForm(value >= 0, 'A number is negative.')
+  return value
+}

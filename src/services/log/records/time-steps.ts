@@ -1,0 +1,74 @@
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import type { Row } from '../../../replication/storage/log-store.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
+
+/** Append time steps back only if the clock is behind by more than this. All replicas must use the same value. */
+const STEP_MS_MIN = 60_000
+const STEPS_MAX = 32
+/** Stored on disk: do not change it. The value holds, for each step: offset 8 | from 8 | to 8. */
+const ROW_KEY = Buffer.of(4)
+const STEP_BYTES = 24
+
+interface Step {
+  /** The first offset after the step. */
+  readonly offset: number
+  readonly fromMs: number
+  readonly toMs: number
+}
+
+/** The append time that follows `lastMs` when the clock shows `clockMs`. */
+export function nextAppendTime(lastMs: number, clockMs: number): number {
+  return lastMs - clockMs > STEP_MS_MIN ? clockMs : Math.max(lastMs, clockMs)
+}
+
+/** The offsets at which append time stepped back because a clock was wrong. They depend only on the log. */
+export class TimeSteps {
+  #steps: readonly Step[] = []
+  #isChanged = false
+
+  add(step: Step): void {
+    this.#steps = [...this.#steps, step].slice(-STEPS_MAX)
+    this.#isChanged = true
+  }
+
+  /**
+   * The time from which the record at `offset` ages; it never falls as offsets rise. While the time before a step lies
+   * in the future, the clock was ahead, and earlier records age from the step. Otherwise the step itself may have been
+   * the mistake, so later records count as no older than those before it.
+   */
+  correctedMs(offset: number, appendedAtMs: number, nowMs: number): number {
+    let timeMs = appendedAtMs
+    for (const step of this.#steps) {
+      const wasAhead = step.fromMs > nowMs
+      if (wasAhead && offset < step.offset) timeMs = Math.min(timeMs, step.toMs)
+      if (!wasAhead && offset >= step.offset) timeMs = Math.max(timeMs, step.fromMs)
+    }
+    return timeMs
+  }
+
+  /** The row, if it changed since the last call. */
+  takeRows(): readonly Row[] {
+    if (!this.#isChanged) return []
+    this.#isChanged = false
+    return this.allRows()
+  }
+
+  allRows(): readonly Row[] {
+    if (this.#steps.length === 0) return []
+    const value = Buffer.allocUnsafe(this.#steps.length * STEP_BYTES)
+    let at = 0
+    for (const { offset, fromMs, toMs } of this.#steps)
+      for (const number of [offset, fromMs, toMs]) at = writeInt53(value, number, at)
+    return [{ key: ROW_KEY, value }]
+  }
+
+  restore(rows: readonly Row[]): void {
+    const value = asBuffer(rows.find(({ key }) => key[0] === ROW_KEY[0])?.value ?? Buffer.alloc(0))
+    this.#steps = Array.from({ length: value.length / STEP_BYTES }, (_, index) => ({
+      offset: readUint53(value, index * STEP_BYTES),
+      fromMs: readUint53(value, index * STEP_BYTES + 8),
+      toMs: readUint53(value, index * STEP_BYTES + 16),
+    }))
+    this.#isChanged = false
+  }
+}

@@ -1,0 +1,141 @@
+import type { Checkpoint } from '../../consensus/paxos/state.ts'
+import { CHECKPOINTS_MAX, isFurther } from '../../consensus/paxos/trim/trim.ts'
+import type { Trim } from '../../consensus/paxos/trim/trim-body.ts'
+import type { TopicConfig } from '../../base/topic-settings.ts'
+
+/** Checkpoints divide the retained log into this many segments (docs/protocol.md#trimming). */
+const SEGMENTS = CHECKPOINTS_MAX
+const SEGMENT_BYTES_MIN = 1024 * 1024
+/** A checkpoint stores all rows of the state machine. A segment is at least this many times larger than they are. */
+const LOG_PER_TABLE_BYTES = 4
+
+/** The extent of a partition's log at its leader. */
+export interface LogExtent {
+  readonly logStart: Checkpoint
+  readonly checkpoints: readonly Checkpoint[]
+  /** The end of the applied log. */
+  readonly end: { readonly offset: number; readonly logBytes: number }
+  /** Records below this offset are trimmed, but may still be on disk. */
+  readonly shownFrom: number
+  /** The approximate size of the state machine's rows. */
+  readonly tableBytes: number
+}
+
+/** Either propose a TRIM entry, which marks a checkpoint and may trim, or wait until `againAtMs`. */
+export type RetentionStep =
+  | { readonly kind: 'trim'; readonly trim: Trim }
+  /** Epoch milliseconds. Infinity means: until the next append. */
+  | { readonly kind: 'rest'; readonly againAtMs: number }
+
+type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
+
+/**
+ * Decides the leader's next retention step (docs/protocol.md#trimming). It trims at checkpoints, so the log
+ * retains what the topic's settings require and up to a third more. `reached` returns the highest slot that all in-sync
+ * voters have; it is called only if something can be trimmed.
+ */
+export function nextStep(
+  rules: Rules,
+  extent: LogExtent,
+  nowMs: number,
+  reached: () => number,
+): RetentionStep {
+  const bounds = boundsOf(rules, extent.tableBytes)
+  const base = newestToDrop(bounds, extent, nowMs)
+  // A replica without this checkpoint keeps its log longer, but `beforeOffset` hides the same records there.
+  if (base !== undefined && base.slot - 1 <= reached())
+    return { kind: 'trim', trim: { upTo: base.slot - 1, beforeOffset: base.offset } }
+  if (isMarkDue(bounds, extent, nowMs)) return { kind: 'trim', trim: ONLY_MARK }
+  return { kind: 'rest', againAtMs: base === undefined ? nextTimeMs(bounds, extent) : nowMs + BLOCKED_MS }
+}
+
+const ONLY_MARK: Trim = { upTo: 0, beforeOffset: 0 }
+/** The retry delay while an in-sync follower lacks a slot that is to be trimmed. */
+const BLOCKED_MS = 1_000
+
+/**
+ * The bytes to drop from a log whose first checkpoint is too far away, as it is after retention was set or lowered. While
+ * records arrive, cuts are a segment apart, so that the checkpoints that they leave can take over. `isExact` allows no surplus.
+ */
+export function surplusBytes(rules: Rules, extent: LogExtent, isExact: boolean): number {
+  const { bytes, segmentBytes } = boundsOf(rules, extent.tableBytes)
+  if (bytes === null || segmentBytes === null) return 0
+  const { logStart, checkpoints, end } = extent
+  const surplus = Math.max(0, end.logBytes - logStart.logBytes - bytes)
+  const firstBytes = (checkpoints[0] ?? end).logBytes - logStart.logBytes
+  return isExact || (surplus >= segmentBytes && firstBytes > 2 * segmentBytes) ? surplus : 0
+}
+
+/** The age at which records expire, and the time between two checkpoints. Undefined if records never expire. */
+export function ageLimit(rules: Rules): { readonly ms: number; readonly segmentMs: number } | undefined {
+  const { ms } = boundsOf(rules, 0)
+  return ms === null ? undefined : { ms, segmentMs: Math.ceil(ms / SEGMENTS) }
+}
+
+export function isSameRetention(one: Rules, other: Rules): boolean {
+  return (['retentionMs', 'retentionBytes', 'cleanup', 'onFull'] as const).every(
+    (name) => one[name] === other[name],
+  )
+}
+
+export function isFull(rules: Rules, { logStart, end }: Pick<LogExtent, 'logStart' | 'end'>): boolean {
+  const { retentionBytes, onFull } = rules
+  return onFull === 'reject' && retentionBytes !== null && end.logBytes - logStart.logBytes >= retentionBytes
+}
+
+/** The effective retention limits. A null limit causes neither trims nor checkpoints. */
+interface Bounds {
+  readonly ms: number | null
+  readonly bytes: number | null
+  /** The distance between two checkpoints. */
+  readonly segmentBytes: number | null
+}
+
+function boundsOf({ retentionMs, retentionBytes, cleanup, onFull }: Rules, tableBytes: number): Bounds {
+  const ms = cleanup === 'none' ? null : retentionMs
+  const segmentBytes = retentionBytes === null ? null : retentionBytes / SEGMENTS
+  // Users trim such a topic manually. That frees space only if there are checkpoints.
+  if (onFull === 'reject') return { ms, bytes: null, segmentBytes }
+  if (cleanup === 'none' || segmentBytes === null) return { ms, bytes: null, segmentBytes: null }
+  const leastBytes = Math.max(SEGMENT_BYTES_MIN, tableBytes * LOG_PER_TABLE_BYTES)
+  return { ms, bytes: retentionBytes, segmentBytes: Math.max(segmentBytes, leastBytes) }
+}
+
+/** The newest checkpoint below which all records may be deleted. */
+function newestToDrop({ ms, bytes }: Bounds, extent: LogExtent, nowMs: number): Checkpoint | undefined {
+  const { checkpoints, end, shownFrom } = extent
+  return checkpoints.findLast((checkpoint) => {
+    const isTooOld = ms !== null && nowMs - checkpoint.lastAppendedAtMs >= ms
+    const isTooMuch = bytes !== null && end.logBytes - checkpoint.logBytes >= bytes
+    return isTooOld || isTooMuch || checkpoint.offset <= shownFrom
+  })
+}
+
+function isMarkDue({ ms, segmentBytes }: Bounds, extent: LogExtent, nowMs: number): boolean {
+  if (hasAllMarks(extent)) return false
+  const { end } = extent
+  const newest = newestOf(extent)
+  if (!isFurther(end, newest)) return false
+  const isLong = segmentBytes !== null && end.logBytes - newest.logBytes >= segmentBytes
+  const isOld = ms !== null && end.offset > newest.offset && nowMs - newest.lastAppendedAtMs >= ms / SEGMENTS
+  return isLong || isOld
+}
+
+/** Another checkpoint would displace an existing one. The next trim creates one anyway. */
+function hasAllMarks({ checkpoints }: LogExtent): boolean {
+  return checkpoints.length >= CHECKPOINTS_MAX
+}
+
+function newestOf({ logStart, checkpoints }: LogExtent): Checkpoint {
+  return checkpoints.at(-1) ?? logStart
+}
+
+/** When the next checkpoint or trim is due if nothing is appended. */
+function nextTimeMs({ ms }: Bounds, extent: LogExtent): number {
+  if (ms === null) return Infinity
+  const newest = newestOf(extent)
+  const isGrowing = extent.end.offset > newest.offset && !hasAllMarks(extent)
+  const markAtMs = isGrowing ? newest.lastAppendedAtMs + Math.ceil(ms / SEGMENTS) : Infinity
+  const [oldest] = extent.checkpoints
+  return Math.min(markAtMs, oldest === undefined ? Infinity : oldest.lastAppendedAtMs + ms)
+}

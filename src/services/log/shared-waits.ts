@@ -1,0 +1,117 @@
+import { isLeaderless, SynodError } from '../../base/errors.ts'
+import type { Clock } from '../../base/time/clock.ts'
+import { Waiters } from '../../base/time/waiters.ts'
+import { ANONYMOUS_GROUP, type Holder } from '../../base/pools/holder.ts'
+import type { GroupId } from '../../base/ids.ts'
+import type { ReadBounds, ReadRequest, ReadResult } from './port/log.ts'
+
+/** How long one shared read waits at the leader. */
+const WAIT_MS = 20_000
+/** A shared read that fails later than this had found a leader once. */
+const SEARCH_MS = 5_000
+/** How often a reader asks while the link has no room for waiting reads. */
+const POLL_MS = 1_000
+/** The anonymous group is the first to lose in a full pool. */
+const WAITING_READERS: Holder = { group: ANONYMOUS_GROUP, caller: 'waiting readers', isAdmin: false }
+
+type Remote = (request: ReadRequest) => Promise<ReadResult>
+
+interface SharedRead {
+  readonly abort: AbortController
+  readerCount: number
+  result: ReadResult | undefined
+}
+
+/**
+ * Lets all readers that wait at one offset of a partition share a single read at its leader. That read is cancelled
+ * when the last of them leaves.
+ */
+export class SharedWaits {
+  readonly #clock: Clock
+  readonly #remote: Remote
+  readonly #reads = new Map<string, SharedRead>()
+  readonly #readers = new Waiters<SharedRead | 'pause'>()
+
+  constructor(clock: Clock, remote: Remote) {
+    this.#clock = clock
+    this.#remote = remote
+  }
+
+  async read(group: GroupId, request: ReadRequest): Promise<ReadResult> {
+    const { waitMs, signal, fromOffset, freshness, isFollowing } = request
+    const readNow = () => this.#remote({ ...request, waitMs: 0, signal: undefined })
+    if (waitMs === 0) return readNow()
+    const endMs = this.#clock.nowMs() + waitMs
+    const leftMs = () => (signal?.aborted === true ? 0 : endMs - this.#clock.nowMs())
+    // The shared read may be older and smaller than this one, which only a reader that keeps reading can accept.
+    let result: ReadResult =
+      isFollowing === true && freshness === undefined
+        ? { batches: [], logStart: 0, highWatermark: fromOffset }
+        : await readNow()
+    while (result.batches.length === 0 && leftMs() > 0) {
+      try {
+        result = within(request, (await this.#join(group, request, leftMs())) ?? result)
+      } catch (error) {
+        if (!(error instanceof SynodError) || error.code !== 'overloaded') throw error
+        result = await readNow()
+        if (result.batches.length === 0)
+          await this.#readers.next('pause', Math.min(POLL_MS, leftMs()), this.#clock, signal)
+      }
+    }
+    return result
+  }
+
+  /** Undefined if the reader's time is up or it has left, or if the read must be started again. */
+  async #join(group: GroupId, request: ReadRequest, waitMs: number): Promise<ReadResult | undefined> {
+    const key = `${group} ${request.fromOffset}`
+    const shared = this.#reads.get(key) ?? this.#start(key, request)
+    shared.readerCount++
+    try {
+      await this.#readers.next(shared, waitMs, this.#clock, request.signal)
+      return shared.result
+    } finally {
+      // Without a reason, each abort would build an exception with a stack trace.
+      if (--shared.readerCount === 0 && this.#forget(key, shared)) shared.abort.abort(null)
+    }
+  }
+
+  #start(key: string, request: ReadRequest): SharedRead {
+    const shared: SharedRead = { abort: new AbortController(), readerCount: 0, result: undefined }
+    this.#reads.set(key, shared)
+    const startedMs = this.#clock.nowMs()
+    const own = {
+      waitMs: WAIT_MS,
+      signal: shared.abort.signal,
+      freshness: undefined,
+      holder: WAITING_READERS,
+    }
+    this.#remote({ ...request, ...own }).then(
+      (result) => {
+        this.#forget(key, shared)
+        shared.result = result
+        this.#readers.wake(shared)
+      },
+      (error: unknown) => {
+        this.#forget(key, shared)
+        // After a leader change the read may only have run out of time. The next one finds out.
+        if (isLeaderless(error) && this.#clock.nowMs() - startedMs > SEARCH_MS) this.#readers.wake(shared)
+        else this.#readers.reject(shared, error as Error)
+      },
+    )
+    return shared
+  }
+
+  #forget(key: string, shared: SharedRead): boolean {
+    return this.#reads.get(key) === shared && this.#reads.delete(key)
+  }
+}
+
+/** Ends the result after the batch that reaches a limit of this reader. */
+function within({ fromOffset, recordsMax, bytesMax }: ReadBounds, result: ReadResult): ReadResult {
+  let bytes = 0
+  const last = result.batches.findIndex(
+    ({ baseOffset, recordCount, byteLength }) =>
+      (bytes += byteLength) >= bytesMax || baseOffset + recordCount - fromOffset >= recordsMax,
+  )
+  return last === -1 ? result : { ...result, batches: result.batches.slice(0, last + 1) }
+}

@@ -1,0 +1,201 @@
+import { CLOCK_SETTLE_MS } from '../../consensus/detector/steady-clock.ts'
+import { SynodError } from '../../base/errors.ts'
+import { ENTRY_KIND } from '../../consensus/paxos/state.ts'
+import { encodeTrim, type Trim } from '../../consensus/paxos/trim/trim-body.ts'
+import { sleep, type Clock } from '../../base/time/clock.ts'
+import { InvariantError } from '../../base/invariant.ts'
+import type { TopicConfig } from '../../base/topic-settings.ts'
+import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
+import type { AppliedBatch, RecordMachine } from './records/record-machine.ts'
+import type { Replica } from '../../replication/replica/replica.ts'
+import { ageLimit, isFull, isSameRetention, nextStep, surplusBytes, type LogExtent } from './retention.ts'
+
+const PROPOSE_TIMEOUT_MS = 5_000
+const RETRY_MS = 1_000
+/** Estimated row sizes. They affect only the distance between checkpoints. */
+const PRODUCER_BYTES = 200
+const KEY_BYTES = 120
+
+/** Searches the index. Each result is the offset of the first record that stays. */
+interface Search {
+  offsetAt(timeMs: number): Promise<number>
+  offsetAfter(bytes: number): Promise<number>
+}
+
+/**
+ * Enforces retention at the leader of one partition. After each turn it proposes a TRIM entry if one is due, one at a
+ * time. An idle group has a deadline only while it holds records that will expire.
+ */
+export class Trimming {
+  readonly #replica: Replica<AppliedBatch>
+  readonly #machine: RecordMachine
+  readonly #clock: Clock
+  readonly #time: RecordTime
+  readonly #ages: CheckpointAges
+  readonly #search: Search
+  #config: TopicConfig
+  #isProposing = false
+  /** Retention has changed, and the next cut by size or by age must apply it without the usual allowance. */
+  #isExact = { bytes: false, age: false }
+  /** The earliest monotonic times of the next cuts. */
+  #cutAtMs = { bytes: 0, age: 0 }
+  /** The size of the log when a cut last found no place, because of one large batch. */
+  #searchedBytes = 0
+  /** The monotonic time of the next time-based check. */
+  #dueMs = Infinity
+
+  constructor(options: {
+    readonly replica: Replica<AppliedBatch>
+    readonly machine: RecordMachine
+    readonly config: TopicConfig
+    readonly clock: Clock
+    readonly time: RecordTime
+    readonly search: Search
+  }) {
+    this.#search = options.search
+    this.#replica = options.replica
+    this.#machine = options.machine
+    this.#config = options.config
+    this.#clock = options.clock
+    this.#time = options.time
+    this.#ages = new CheckpointAges(options.clock, options.machine.timeSteps)
+  }
+
+  configure(config: TopicConfig): void {
+    if (!isSameRetention(config, this.#config)) {
+      this.#isExact = { bytes: true, age: true }
+      this.#cutAtMs = { bytes: 0, age: 0 }
+    }
+    this.#config = config
+  }
+
+  get dueMs(): number {
+    return this.#dueMs
+  }
+
+  /** Error: 'topic-full'. */
+  checkRoom(): void {
+    if (this.#config.onFull === 'trim' || !isFull(this.#config, this.#extent())) return
+    throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
+      hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
+    })
+  }
+
+  /** Marks a checkpoint at the end of the log and hides records below `beforeOffset`. Errors: as `Replica.propose`. */
+  async hide(beforeOffset: number, timeoutMs: number): Promise<void> {
+    await this.#propose({ upTo: 0, beforeOffset }, timeoutMs)
+  }
+
+  turnEnded(): void {
+    this.#dueMs = Infinity
+    const { retentionMs, retentionBytes } = this.#config
+    const { shownFrom } = this.#machine
+    const { logStart } = this.#replica.paxos
+    const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
+    this.#ages.observe(this.#replica.paxos)
+    if (!hasBound || !this.#replica.isLeader || this.#isProposing || this.#replica.isMarking) return
+    const wallMs = this.#time.nowMs()
+    const { settlesInMs } = this.#time
+    const extent = {
+      ...this.#extent(),
+      ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
+    }
+    const step = nextStep(this.#config, extent, wallMs, () => this.#reached())
+    if (step.kind === 'trim') return void this.#run(() => this.#propose(step.trim, PROPOSE_TIMEOUT_MS))
+    // A cut is measured from the log start, so it waits until the records of the last one are freed.
+    if (shownFrom <= logStart.offset && (this.#cutBySize(extent) || this.#cutByAge(extent, wallMs))) return
+    if (step.againAtMs === Infinity) return
+    const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
+    this.#dueMs = Math.min(this.#dueMs, this.#clock.nowMs() + Math.max(1, restMs))
+  }
+
+  /** Whether the entries up to this slot may be freed. */
+  mayDrop(slot: number): boolean {
+    return !this.#replica.isLeader || slot <= this.#reached()
+  }
+
+  /** Trims between checkpoints if the log is too large. Returns whether that has started. */
+  #cutBySize(extent: LogExtent): boolean {
+    const bytes = surplusBytes(this.#config, extent, this.#isExact.bytes)
+    if (bytes === 0) this.#isExact.bytes = false
+    const isNew = this.#isExact.bytes || extent.end.logBytes > this.#searchedBytes
+    if (bytes === 0 || !isNew || !this.#isDue(this.#cutAtMs.bytes)) return false
+    this.#cut('bytes', RETRY_MS, async () => {
+      const offset = await this.#search.offsetAfter(bytes)
+      if (offset <= extent.logStart.offset) this.#searchedBytes = extent.end.logBytes
+      return offset
+    })
+    return true
+  }
+
+  /** Trims between checkpoints if the oldest record has outlived its retention by two segments. */
+  #cutByAge({ logStart, end }: LogExtent, wallMs: number): boolean {
+    const limit = ageLimit(this.#config)
+    if (limit === undefined || end.offset === logStart.offset) return false
+    // Timestamps count once the clock has settled, or has itself run steadily for the whole retention.
+    const waitMs = this.#time.settlesInMs - Math.max(0, CLOCK_SETTLE_MS - limit.ms)
+    if (!this.#isDue(Math.max(this.#cutAtMs.age, this.#clock.nowMs() + Math.ceil(waitMs)))) return false
+    const allowanceMs = this.#isExact.age ? 0 : 2 * limit.segmentMs
+    this.#cut('age', limit.segmentMs, async () => {
+      const overdue = await this.#search.offsetAt(wallMs - limit.ms - allowanceMs)
+      return overdue > logStart.offset ? this.#search.offsetAt(wallMs - limit.ms) : 0
+    })
+    return true
+  }
+
+  /** Schedules a turn if the time has not come. */
+  #isDue(atMs: number): boolean {
+    if (atMs <= this.#clock.nowMs()) return true
+    this.#dueMs = Math.min(this.#dueMs, atMs)
+    return false
+  }
+
+  #cut(kind: 'bytes' | 'age', pauseMs: number, find: () => Promise<number>): void {
+    const isExact = this.#isExact
+    const cutAtMs = this.#cutAtMs
+    void this.#run(async () => {
+      const beforeOffset = await find()
+      // A change of the settings replaces both objects. The offset may then be beyond the new retention.
+      if (isExact !== this.#isExact) return
+      if (beforeOffset > this.#machine.shownFrom) await this.hide(beforeOffset, PROPOSE_TIMEOUT_MS)
+      isExact[kind] = false
+      cutAtMs[kind] = this.#clock.nowMs() + pauseMs
+    })
+  }
+
+  #extent(): LogExtent {
+    const { paxos, logBytes } = this.#replica
+    const { nextOffset, shownFrom, producerCount, keyCount } = this.#machine
+    return {
+      logStart: paxos.logStart,
+      checkpoints: paxos.checkpoints,
+      end: { offset: nextOffset, logBytes },
+      shownFrom,
+      tableBytes: producerCount * PRODUCER_BYTES + keyCount * KEY_BYTES,
+    }
+  }
+
+  /** The highest slot that is durable on all in-sync voters. They must never need a trimmed entry. */
+  #reached(): number {
+    const voters = this.#replica.paxos.progress(this.#clock.moment())
+    return Math.min(...voters.filter(({ inSync }) => inSync).map(({ acceptedSlot }) => acceptedSlot))
+  }
+
+  /** Wakes the replica afterwards, so that `turnEnded` retries a failure or takes the next step. */
+  async #run(step: () => Promise<void>): Promise<void> {
+    this.#isProposing = true
+    try {
+      await step()
+    } catch (error) {
+      if (error instanceof InvariantError) throw error
+      await sleep(this.#clock, RETRY_MS)
+    } finally {
+      this.#isProposing = false
+    }
+    this.#replica.wake()
+  }
+
+  async #propose(trim: Trim, timeoutMs: number): Promise<void> {
+    await this.#replica.propose({ kind: ENTRY_KIND.TRIM, recordCount: 0, body: encodeTrim(trim), timeoutMs })
+  }
+}

@@ -1,0 +1,49 @@
+import type { BrokerId } from '../../base/ids.ts'
+import { SynodError } from '../../base/errors.ts'
+import { commonLevel, levelsOf } from './machine/cluster-commands.ts'
+import type { Command } from './machine/commands.ts'
+import type { Metadata } from './machine/metadata.ts'
+
+/** The command that raises the feature level as far as all brokers allow. Error: 'upgrade-unfinished'. */
+export function finishUpgrade(metadata: Metadata, voters: readonly BrokerId[]): Command {
+  const unregistered = voters.find((voter) => metadata.broker(voter) === undefined)
+  if (unregistered !== undefined)
+    throw new SynodError('upgrade-unfinished', `Broker ${unregistered} has not registered its version yet.`)
+  const brokers = metadata.brokers()
+  const common = commonLevel(brokers)
+  // If only some brokers were upgraded, request their level: the rejection then names the others.
+  const level = common > metadata.level ? common : Math.max(...brokers.map((broker) => levelsOf(broker).max))
+  return { kind: 'raiseLevel', level }
+}
+
+/** Decides when the controller raises the feature level automatically (docs/upgrades.md). */
+export class LevelRaiser {
+  readonly #delayMs: number
+  #candidate: { readonly level: number; readonly sinceMs: number } | undefined
+
+  constructor(upgrade: { readonly hold: boolean; readonly delayMs: number }) {
+    this.#delayMs = upgrade.hold ? Infinity : upgrade.delayMs
+  }
+
+  /** The level to raise to now, if any. A broker that is down restarts the delay, since it may be downgrading. */
+  due(
+    metadata: Metadata,
+    voters: readonly BrokerId[],
+    isAlive: (broker: BrokerId) => boolean,
+    nowMs: number,
+  ): number | undefined {
+    const brokers = metadata.brokers()
+    const level = commonLevel(brokers)
+    const isComplete =
+      voters.every((id) => metadata.broker(id) !== undefined) && brokers.every(({ id }) => isAlive(id))
+    if (!isComplete || level <= metadata.level) this.reset()
+    else if (this.#candidate?.level !== level) this.#candidate = { level, sinceMs: nowMs }
+    return this.#candidate !== undefined && nowMs - this.#candidate.sinceMs >= this.#delayMs
+      ? level
+      : undefined
+  }
+
+  reset(): void {
+    this.#candidate = undefined
+  }
+}

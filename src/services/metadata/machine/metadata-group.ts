@@ -1,0 +1,83 @@
+import { EventEmitter } from 'node:events'
+import type { GroupStart } from '../../../replication/hosting/group-kind.ts'
+import { MachineGroup } from '../../../replication/hosting/machine-group.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import type { FeatureLevel } from '../../../base/feature-level.ts'
+import { NO_SLOT, type BrokerId } from '../../../base/ids.ts'
+import { ACCESS_HANDLERS } from '../access/access-commands.ts'
+import { AppliedWaiters } from '../applied-waiters.ts'
+import { commandKind, encodeProposal } from './command-codec.ts'
+import type { Command } from './commands.ts'
+import type { Metadata } from './metadata.ts'
+import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
+
+/** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
+const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
+const CHECKPOINTS_LEVEL: FeatureLevel = 2
+
+/** This broker's replica of the metadata. The broker that leads this group is the controller. */
+export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
+  /** `applied`: the metadata has changed, and this broker has acted on it. */
+  readonly events = new EventEmitter<{ applied: [MetadataApplied] }>()
+  readonly waiting = new AppliedWaiters()
+  /** The last slot that was stored but not applied at the start, and that may change keys or issuers. */
+  readonly heldAccessSlot: number
+  readonly #clock: Clock
+  readonly #onEvent: (event: MetadataEvent) => void
+
+  /** `onEvent` receives each change that this broker has to act on, in log order. */
+  constructor(
+    start: GroupStart,
+    metadata: Metadata,
+    onEvent: (event: MetadataEvent) => void,
+    checkpointEntries?: number,
+  ) {
+    super(start, metadata, { ...PRIORITY, checkpointEntries })
+    this.#clock = start.host.loop.clock
+    this.#onEvent = onEvent
+    const { tail, damaged = [] } = start.recovered
+    const held = tail.findLast(({ body }) => Object.hasOwn(ACCESS_HANDLERS, String(commandKind(body))))
+    this.heldAccessSlot = Math.max(held?.slot ?? NO_SLOT, damaged.at(-1)?.slot ?? NO_SLOT)
+    this.waiting.applied(start.applied.slot)
+  }
+
+  get metadata(): Metadata {
+    return this.machine
+  }
+
+  get voters(): readonly BrokerId[] {
+    return this.replica.paxos.configuration.voters.map((voter) => voter.broker)
+  }
+
+  get isController(): boolean {
+    return this.replica.isLeader
+  }
+
+  /** Proposes a command, which only the controller can do. */
+  async submit(
+    command: Command,
+    timeoutMs: number,
+  ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
+    const { result, slot } = await this.propose(encodeProposal(command, this.metadata.level), timeoutMs)
+    return { outcome: result.outcome, slot }
+  }
+
+  /** Waits until this broker has applied the metadata up to `slot`. */
+  reached(slot: number, timeoutMs: number): Promise<void> {
+    return this.waiting.reached(slot, timeoutMs, this.#clock)
+  }
+
+  protected override applied(applied: MetadataApplied): void {
+    for (const event of applied.events) this.#onEvent(event)
+    this.events.emit('applied', applied)
+  }
+
+  protected override wasReset(): void {
+    for (const event of this.metadata.takeResetEvents()) this.#onEvent(event)
+  }
+
+  protected override turnEnded(): void {
+    this.waiting.applied(this.replica.appliedSlot)
+    if (this.metadata.level >= CHECKPOINTS_LEVEL) super.turnEnded()
+  }
+}

@@ -1,0 +1,39 @@
+import { majority } from '../../../base/majority.ts'
+import type { ChangeOf, ConfigProblem } from '../../../base/settings.ts'
+import { TOPIC_NAME } from '../../../base/topic.ts'
+import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
+
+export type ConfigChange = ChangeOf<TopicConfig>
+
+export function isTopicName(name: string): boolean {
+  return TOPIC_NAME.test(name)
+}
+
+/** The first problem of a complete configuration, if any. */
+export function configProblem(config: TopicConfig, replicationFactor: number): ConfigProblem | undefined {
+  return topicSettings.boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
+}
+
+/** Less than a majority would guarantee nothing. More than the replicas would reject every record. */
+function minInSyncProblem(minInSync: number | null, replicationFactor: number): ConfigProblem | undefined {
+  const lowest = majority(replicationFactor)
+  if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
+  return {
+    field: 'minInSync',
+    detail: `minInSync is ${minInSync}, but each partition has ${replicationFactor} replicas.`,
+    hint: `It must be ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
+  }
+}
+
+/** Validates a change to an existing topic. */
+export function changeProblem(
+  before: TopicConfig,
+  after: TopicConfig,
+  replicationFactor: number,
+): ConfigProblem | undefined {
+  return topicSettings.fixedProblem(before, after) ?? configProblem(after, replicationFactor)
+}
+
+export function sameConfig(a: TopicConfig, b: TopicConfig): boolean {
+  return topicSettings.differences(a, b).length === 0
+}

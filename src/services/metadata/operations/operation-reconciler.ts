@@ -1,0 +1,295 @@
+import { Ticker } from '../../../base/time/ticker.ts'
+import type { BrokerId, Replica as ReplicaId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import type { Operation } from '../port/operation.ts'
+import { LevelRaiser } from '../level-raiser.ts'
+import {
+  controllerVoters,
+  isStuck,
+  planChanges,
+  planGrowth,
+  snapshotOf,
+  type ClusterSnapshot,
+  type PlannedChange,
+} from './operation-plan.ts'
+import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from './operation-steps.ts'
+import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
+import { planRebalance } from './rebalance-plan.ts'
+import { StoreReplacer } from './store-replacer.ts'
+import { REPLICATION_FACTOR_LEVEL } from '../machine/commands.ts'
+import { isReplacement } from '../machine/store-replacement.ts'
+import { DownBrokerTracker } from './down-broker-tracker.ts'
+
+/** The interval between rounds while operations run, and otherwise. */
+const ROUND_MS = 200
+const IDLE_MS = 1_000
+/** Limits the concurrent moves that the controller plans, since each move copies a whole log. */
+export const CHANGES_MAX = 8
+/** If the target of such a move is down for this long, the move restarts with another broker. */
+const ABANDON_AFTER_MS = 10_000
+/** An operator who cancels the restoration of replicas gets this long without one. */
+export const RESTORE_PAUSE_MS = 600_000
+
+/**
+ * Drives operations on the controller. All progress is stored in the metadata and the groups, and every step is
+ * idempotent, so a new controller continues where the previous one stopped.
+ */
+export class OperationReconciler {
+  readonly #host: ReconcilerHost
+  readonly #downBrokers: DownBrokerTracker
+  readonly #replacements: StoreReplacer
+  readonly #downLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
+  readonly #ticker: Ticker
+  readonly #poller: PartitionPoller
+  readonly #levels: LevelRaiser
+
+  constructor(host: ReconcilerHost) {
+    this.#host = host
+    this.#ticker = new Ticker(host, IDLE_MS, () => this.#tick(), host.fatal)
+    this.#downBrokers = new DownBrokerTracker(host.replaceAfterMs)
+    this.#replacements = new StoreReplacer(host)
+    this.#poller = new PartitionPoller(host)
+    this.#levels = new LevelRaiser(host.upgrade)
+  }
+
+  start(): void {
+    this.#ticker.start()
+  }
+
+  stop(): void {
+    this.#ticker.stop()
+  }
+
+  async #tick(): Promise<void> {
+    await this.#round()
+    this.#ticker.intervalMs = this.#isBusy ? ROUND_MS : IDLE_MS
+  }
+
+  get #isBusy(): boolean {
+    const { isController, metadata } = this.#host
+    return isController() && (metadata.runningOperations().length > 0 || metadata.changing().length > 0)
+  }
+
+  async #round(): Promise<void> {
+    const { isController, metadata } = this.#host
+    if (!isController()) {
+      this.#downBrokers.reset()
+      this.#downLearners.reset()
+      this.#levels.reset()
+      return
+    }
+    await this.#attempt(() => this.#abandon())
+    await this.#attempt(() => this.#replacements.begin())
+    await this.#attempt(() => this.#advanceMoves())
+    await this.#attempt(() => this.#reconcileVoters())
+    for (const operation of metadata.runningOperations()) await this.#attempt(() => this.#advance(operation))
+    await this.#attempt(() => this.#repair())
+    await this.#attempt(() => this.#restoreReplicas())
+    await this.#attempt(() => this.#raiseLevel())
+  }
+
+  async #attempt(step: () => Promise<void>): Promise<void> {
+    if (this.#ticker.isStopped || !this.#host.isController()) return
+    await step().catch(retryNextRound)
+  }
+
+  async #raiseLevel(): Promise<void> {
+    const { metadata, voters, isAlive, nowMs, submit, say } = this.#host
+    const voterIds = voters().map(({ broker }) => broker)
+    const level = this.#levels.due(metadata, voterIds, isAlive, nowMs())
+    if (level === undefined) return
+    await submit({ kind: 'raiseLevel', level })
+    if (metadata.level === level)
+      say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
+  }
+
+  /** Starts to add replicas as soon as brokers can take them. */
+  async #restoreReplicas(): Promise<void> {
+    const { metadata, submit, requestId, wallMs, say } = this.#host
+    const isRestoring = ({ kind }: Operation['subject']) => kind === 'restore-replicas'
+    if (metadata.level < REPLICATION_FACTOR_LEVEL) return
+    if (metadata.runningOperations().some(({ subject }) => isRestoring(subject))) return
+    const steps = planGrowth(this.#snapshot(), Infinity).length
+    if (steps === 0 || this.#wasCancelled(isRestoring, RESTORE_PAUSE_MS)) return
+    const wish = { kind: 'restore-replicas', steps } as const
+    await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
+    say({ partitions: steps }, 'Adding replicas to partitions that have too few.')
+  }
+
+  /** Abandons moves to brokers that are down, so that the next plan chooses others. */
+  async #abandon(): Promise<void> {
+    const { metadata, submit, isAlive, nowMs } = this.#host
+    const moves = plannedMoves(metadata)
+    const down = new Set(moves.flatMap(newBrokersOf).filter((id) => !isAlive(id)))
+    const gone = this.#downLearners.update([...down], nowMs())
+    for (const placement of moves) {
+      const { group, change } = placement
+      if (change === undefined || !newBrokersOf(placement).some((broker) => gone.includes(broker))) continue
+      const reverts = change.phase === 'switching' && ({ reverts: true } as const)
+      await submit({ kind: 'abandonChange', operation: change.operation, group, ...reverts })
+    }
+  }
+
+  #advanceMoves(): Promise<void> {
+    const { metadata, submit, order, isAlive } = this.#host
+    return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
+      const { group, configuration, change, learners } = placement
+      invariant(change !== undefined, 'A moving partition has a change.')
+      // The leader counts progress by broker, so it may stem from a store that the broker has lost since.
+      if (!newBrokersOf(placement).every((broker) => isAlive(broker))) return
+      if (change.phase === 'switching')
+        await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
+      else if (learners.every((broker) => isCaughtUp(state, broker)))
+        await submit({ kind: 'switchReplicas', operation: change.operation, group })
+    })
+  }
+
+  async #advance(operation: Operation): Promise<void> {
+    const { metadata, submit, wallMs } = this.#host
+    if (isReplacement(operation)) return this.#replacements.advance(operation)
+    const { subject, id } = operation
+    // The broker that runs an unsafe recovery sends all its commands.
+    if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover') return
+    if (subject.kind === 'restore-replicas') return this.#followPlan(operation, planGrowth)
+    if (subject.kind === 'rebalance') {
+      // Without a broker that is only restarting, the rebalance would end early.
+      if (metadata.loads().every((broker) => this.#host.isAlive(broker.id)))
+        await this.#followPlan(operation, planRebalance)
+      return
+    }
+    if (subject.kind === 'move-replicas') {
+      if (metadata.partition(subject.group)?.placement.change?.operation === id) return
+      const problem = `Topic '${subject.topic}' was deleted.`
+      await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
+      return
+    }
+    if (subject.kind === 'remove-broker' && subject.isForced) await this.#cancelMovesTo(subject.broker)
+    if (metadata.load(subject.broker).replicaCount === 0) {
+      const isVoter = this.#host.voters().some(({ broker }) => broker === subject.broker)
+      if (subject.kind === 'remove-broker' && isVoter) return
+      await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+      this.#host.say({ operation: id, kind: subject.kind, subject: subject.broker }, 'Finished an operation.')
+      return
+    }
+    const snapshot = this.#snapshot()
+    const planned = planChanges(subject, snapshot, this.#freeMoves(snapshot))
+    await this.#begin(id, planned)
+    if (planned.length > 0 || this.#isMoving(id) || !isStuck(subject, snapshot)) return
+    const problem = `No other broker can hold the replicas that are left on broker ${subject.broker}.`
+    await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
+  }
+
+  /** Begins the next moves of a plan, and ends the operation when the plan has none left. */
+  async #followPlan(
+    { id, subject }: Operation,
+    plan: (snapshot: ClusterSnapshot, countMax: number) => PlannedChange[],
+  ): Promise<void> {
+    const { submit, wallMs, say } = this.#host
+    const snapshot = this.#snapshot()
+    const countMax = this.#freeMoves(snapshot)
+    if (countMax === 0) return
+    const planned = plan(snapshot, countMax)
+    if (planned.length > 0 || this.#isMoving(id)) return this.#begin(id, planned)
+    await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
+    say({ operation: id, kind: subject.kind }, 'Finished an operation.')
+  }
+
+  async #begin(operation: string, planned: readonly PlannedChange[]): Promise<void> {
+    const { submit } = this.#host
+    await Promise.all(
+      planned.map((change) => submit({ kind: 'changeReplicas', operation, ...change, keepsFactor: true })),
+    )
+  }
+
+  #isMoving(operation: string): boolean {
+    return this.#host.metadata.changing().some(({ change }) => change?.operation === operation)
+  }
+
+  /** Moves without a majority may stall forever, so they do not count against the limit. */
+  #freeMoves(snapshot: ClusterSnapshot): number {
+    const copying = plannedMoves(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
+    return Math.max(0, CHANGES_MAX - copying.length)
+  }
+
+  /** A broker that is removed by force never returns, so explicit moves to it cannot finish. */
+  async #cancelMovesTo(broker: BrokerId): Promise<void> {
+    const { metadata, submit, wallMs, say } = this.#host
+    for (const operation of movesTo(broker, metadata)) {
+      await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
+      say({ operation, broker }, 'Cancelled a move because its target broker is being removed.')
+    }
+  }
+
+  /** Adapts the voters of the metadata group when brokers join, leave or replace their stores. */
+  async #reconcileVoters(): Promise<void> {
+    const { metadata, voters, self, isAlive, orderOwn } = this.#host
+    const leaving = metadata
+      .runningOperations()
+      .flatMap(({ subject }) => (subject.kind === 'remove-broker' ? [subject.broker] : []))
+    const gone = new Set([...leaving, ...metadata.removedBrokers().map(({ id }) => id)])
+    // A founder that has not registered yet votes as well.
+    const voterIds = voters().map(({ broker }) => broker)
+    const members = new Set([...voterIds, ...metadata.brokers().map(({ id }) => id)])
+    const staying = [...members].filter((id) => !gone.has(id)).sort((a, b) => a - b)
+    if (staying.length === 0) return
+    const next = controllerVoters({ voters: voterIds, staying, self, isAlive })
+    if (next === undefined) {
+      const onPresentStores = this.#replacements.ownVoters()
+      if (onPresentStores !== undefined) await orderOwn(onPresentStores)
+      return
+    }
+    const kept = voters().filter(({ broker }) => next.includes(broker))
+    const added = next.filter((broker) => !voterIds.includes(broker))
+    await orderOwn([...kept, ...this.#replicasOf(added)])
+  }
+
+  /** Starts a repair for each broker that has been down too long, and cancels it if the broker returns. */
+  async #repair(): Promise<void> {
+    const { metadata, submit, isAlive, nowMs, wallMs, requestId, replaceAfterMs = 0 } = this.#host
+    const brokers = metadata.brokers().map(({ id }) => id)
+    const gone = this.#downBrokers.update(
+      brokers.filter((id) => !isAlive(id)),
+      nowMs(),
+    )
+    for (const { id, subject } of metadata.runningOperations()) {
+      if (subject.kind === 'repair-broker' && isAlive(subject.broker))
+        await submit({ kind: 'cancelOperation', operation: id, atMs: wallMs() })
+    }
+    for (const broker of gone) {
+      const wish = { kind: 'repair-broker', broker } as const
+      const isRepair = (other: Operation['subject']) => other.kind === wish.kind && other.broker === broker
+      if (metadata.operationOn(broker) !== undefined || this.#wasCancelled(isRepair, replaceAfterMs)) continue
+      if (planChanges(wish, this.#snapshot(), 1).length === 0) continue
+      await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
+      this.#host.say(
+        { missing: broker },
+        'A broker has been down too long. Rebuilding its replicas elsewhere.',
+      )
+    }
+  }
+
+  /** Cancelling an automatic operation postpones the next one. Otherwise the next round would restart it. */
+  #wasCancelled(matches: (subject: Operation['subject']) => boolean, withinMs: number): boolean {
+    const { metadata, wallMs } = this.#host
+    const nowMs = wallMs()
+    return metadata.operations().some(
+      ({ subject, state, endedAtMs = 0 }) =>
+        matches(subject) &&
+        state === 'cancelled' &&
+        // A date far in the future came from a wrong clock, and must not block the operation until then.
+        Math.abs(nowMs - endedAtMs) < withinMs,
+    )
+  }
+
+  #snapshot(): ClusterSnapshot {
+    return snapshotOf(this.#host.metadata, this.#host)
+  }
+
+  #replicasOf(brokers: readonly BrokerId[]): ReplicaId[] {
+    return brokers.map((broker) => {
+      const store = this.#host.metadata.presentStore(broker)
+      invariant(store !== undefined, 'A broker is registered before it gets replicas.', broker)
+      return { broker, store }
+    })
+  }
+}

@@ -1,0 +1,123 @@
+import type { BrokerId } from '../../../base/ids.ts'
+import type { PartitionPlacement } from '../../../base/topic.ts'
+import { balanceLeaders } from '../placement/preferred-leaders.ts'
+import type { ClusterSnapshot, PlannedChange } from './operation-plan.ts'
+
+/** A partition, and its replicas after the moves that run or are planned so far. */
+interface Draft {
+  readonly placement: PartitionPlacement
+  replicas: readonly BrokerId[]
+}
+
+/**
+ * Plans up to `countMax` changes towards an even placement (../placement/DESIGN.md#rebalancing). Each one spreads a
+ * partition over more failure domains or narrows a gap between two brokers, so planning again and again comes to an end.
+ */
+export function planRebalance(snapshot: ClusterSnapshot, countMax: number): PlannedChange[] {
+  const drafts: Draft[] = []
+  for (const { partitions } of snapshot.topics())
+    for (const placement of partitions)
+      drafts.push({ placement, replicas: placement.change?.target ?? placement.replicas })
+  // In the order of their names, the first topics would move entirely and the others not at all.
+  drafts.sort((a, b) => scatter(a.placement.group) - scatter(b.placement.group))
+  const settled = drafts.filter(({ placement }) => placement.change === undefined)
+  const movable = settled.filter(({ placement }) => snapshot.hasMajority(placement))
+  const changed = new ReplicaSpread(snapshot, drafts).even(movable, countMax)
+  // Replicas that still move would undo the order.
+  if (changed.size < countMax && settled.length === drafts.length)
+    for (const draft of evenLeaders(drafts)) changed.add(draft)
+  return [...changed]
+    .filter(({ placement, replicas }) =>
+      replicas.some((broker, place) => broker !== placement.replicas[place]),
+    )
+    .slice(0, countMax)
+    .map(({ placement: { group, configuration }, replicas }) => ({ group, configuration, target: replicas }))
+}
+
+/** Fibonacci hashing. */
+function scatter(group: number): number {
+  return Math.imul(group, 0x9e3779b1) >>> 0
+}
+
+/** Moves replicas from brokers with many to brokers with few. */
+class ReplicaSpread {
+  readonly #snapshot: ClusterSnapshot
+  /** Covers the brokers that may hold replicas. Those on other brokers are left to their drain. */
+  readonly #counts: Map<BrokerId, number>
+  readonly #takers: readonly BrokerId[]
+
+  constructor(snapshot: ClusterSnapshot, drafts: readonly Draft[]) {
+    this.#snapshot = snapshot
+    this.#counts = new Map(snapshot.loads.map(({ id }) => [id, 0]))
+    this.#takers = [...this.#counts.keys()].filter((id) => snapshot.canTake(id))
+    for (const { replicas } of drafts) for (const broker of replicas) this.#add(broker, 1)
+  }
+
+  /** Returns the drafts that it has changed. */
+  even(drafts: readonly Draft[], countMax: number): Set<Draft> {
+    const changed = new Set<Draft>()
+    const mean = [...this.#counts.values()].reduce((sum, count) => sum + count, 0) / this.#counts.size
+    const pass = (helps: (fromCount: number, toCount: number) => boolean): boolean => {
+      let hasMoved = false
+      for (const draft of drafts) {
+        if (changed.size >= countMax) return false
+        if (!this.#moveOne(draft, helps)) continue
+        changed.add(draft)
+        hasMoved = true
+      }
+      return hasMoved
+    }
+    // Moves across the mean go first, because no later move has to make up for them.
+    while (pass((from, to) => from > mean && to < mean && from - to > 1));
+    while (pass((from, to) => from - to > 1));
+    return changed
+  }
+
+  #moveOne(draft: Draft, helps: (fromCount: number, toCount: number) => boolean): boolean {
+    const { replicas } = draft
+    const domainCount = this.#domainCount(replicas)
+    let best: { from: BrokerId; to: BrokerId; next: BrokerId[]; gain: number; gap: number } | undefined
+    for (const from of replicas) {
+      const fromCount = this.#counts.get(from)
+      if (fromCount === undefined) continue
+      for (const to of this.#takers) {
+        const toCount = this.#counts.get(to)!
+        const isHelpful = helps(fromCount, toCount)
+        if (replicas.includes(to) || (!isHelpful && domainCount === replicas.length)) continue
+        // The new replica takes the old one's place, so a new broker gets its share of the preferred leaders too.
+        const next = replicas.map((broker) => (broker === from ? to : broker))
+        const gain = this.#domainCount(next) - domainCount
+        const gap = fromCount - toCount
+        if (gain < 0 || (gain === 0 && !isHelpful)) continue
+        if (best === undefined || (gain - best.gain || gap - best.gap) > 0)
+          best = { from, to, next, gain, gap }
+      }
+    }
+    if (best === undefined) return false
+    draft.replicas = best.next
+    this.#add(best.from, -1)
+    this.#add(best.to, 1)
+    return true
+  }
+
+  #domainCount(replicas: readonly BrokerId[]): number {
+    return new Set(replicas.map((broker) => this.#snapshot.failureDomainOf(broker))).size
+  }
+
+  #add(broker: BrokerId, count: number): void {
+    const before = this.#counts.get(broker)
+    if (before !== undefined) this.#counts.set(broker, before + count)
+  }
+}
+
+/** Reorders replicas, which copies nothing. Returns the drafts that it has changed. */
+function evenLeaders(drafts: readonly Draft[]): Draft[] {
+  const sets = drafts.map(({ replicas }) => replicas)
+  const leaders = balanceLeaders(sets, new Map(), { startsWithFirst: true })
+  return drafts.filter((draft, index) => {
+    const leader = leaders[index]!
+    if (leader === draft.replicas[0]) return false
+    draft.replicas = [leader, ...draft.replicas.filter((broker) => broker !== leader)]
+    return true
+  })
+}

@@ -1,0 +1,67 @@
+import type { BrokerId, GroupId } from '../../../base/ids.ts'
+
+/** Moves in one round; rounds are at least a second apart. */
+export const MOVES_MAX = 10
+/** After a start or a disk problem, a broker gets no leaderships for this long, in case it fails again. */
+export const SETTLED_AFTER_MS = 60_000
+/** A broker may lead this percentage of its share before any leader is moved. */
+const TOLERATED_PERCENT = 110
+
+/** A partition that its preferred leader, `to`, could lead but does not. */
+export interface NonPreferredLeader {
+  readonly group: GroupId
+  readonly to: BrokerId
+}
+
+export interface LeadershipReport {
+  /** The time since the broker started, or since its disk was last slow or full. */
+  readonly upMs: number
+  /** The broker is shutting down, or its disk is full. */
+  readonly isUnfit: boolean
+  /** The number of partitions that it leads. */
+  readonly ledCount: number
+  /** A bounded sample of those whose preferred leader is another broker that is alive and in sync. */
+  readonly transferable: readonly NonPreferredLeader[]
+}
+
+export interface Move extends NonPreferredLeader {
+  readonly from: BrokerId
+}
+
+/**
+ * Chooses up to `MOVES_MAX` leader transfers. A broker's share is the number of partitions that prefer it. Brokers that
+ * exceed their share by more than a tenth give up leaderships in round-robin order, the largest excess first. Unfit or
+ * recently started brokers receive none.
+ */
+export function decideMoves(
+  reports: ReadonlyMap<BrokerId, LeadershipReport>,
+  shares: ReadonlyMap<BrokerId, number>,
+): readonly Move[] {
+  const givers = [...reports]
+    .map(([broker, report]) => ({
+      broker,
+      excess: report.ledCount - (shares.get(broker) ?? 0),
+      transferable: report.transferable.filter(({ to }) => canTake(reports.get(to))),
+    }))
+    .filter(({ broker, excess }) => exceedsTolerance(excess, shares.get(broker) ?? 0))
+    .sort((a, b) => b.excess - a.excess || a.broker - b.broker)
+  const moves: Move[] = []
+  for (let turn = 0; moves.length < MOVES_MAX; turn++) {
+    const before = moves.length
+    for (const { broker, excess, transferable } of givers) {
+      const candidate = transferable[turn]
+      if (candidate === undefined || turn >= excess || moves.length === MOVES_MAX) continue
+      moves.push({ ...candidate, from: broker })
+    }
+    if (moves.length === before) break
+  }
+  return moves
+}
+
+function exceedsTolerance(excess: number, share: number): boolean {
+  return excess > 0 && (share + excess) * 100 > share * TOLERATED_PERCENT
+}
+
+function canTake(report: LeadershipReport | undefined): boolean {
+  return report !== undefined && !report.isUnfit && report.upMs >= SETTLED_AFTER_MS
+}

@@ -1,0 +1,141 @@
+import type { BrokerId } from '../../../base/ids.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { SynodError } from '../../../base/errors.ts'
+import { balanceLeaders } from './preferred-leaders.ts'
+
+/** A broker that may receive replicas, with its current load. */
+export interface BrokerLoad {
+  readonly id: BrokerId
+  readonly failureDomain: string
+  readonly replicaCount: number
+  /** Partitions that prefer it as their leader. */
+  readonly leaderCount: number
+}
+
+export interface PlacementRequest {
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  readonly brokers: readonly BrokerLoad[]
+  /** Any u32. Breaks ties, so that the same brokers do not share all their partitions. */
+  readonly seed: number
+}
+
+interface Candidate {
+  readonly id: BrokerId
+  replicaCount: number
+  /** A random tie-breaker, drawn again for each partition. */
+  draw: number
+}
+
+class Domain {
+  readonly candidates: Candidate[] = []
+  replicaCount = 0
+  /** Replicas of the partition that is being placed. */
+  chosenCount = 0
+  draw = 0
+
+  get averageLoad(): number {
+    return this.replicaCount / this.candidates.length
+  }
+
+  get isUsedUp(): boolean {
+    return this.chosenCount === this.candidates.length
+  }
+}
+
+/**
+ * Chooses the replicas of new partitions, each with its preferred leader first. Deterministic; DESIGN.md lists the
+ * rules. Error: 'not-enough-brokers'.
+ */
+export function place(request: PlacementRequest): BrokerId[][] {
+  const { partitionCount, replicationFactor, brokers } = request
+  invariant(partitionCount >= 1 && replicationFactor >= 1, 'A placement has partitions and replicas.')
+  if (brokers.length < replicationFactor) {
+    throw new SynodError(
+      'not-enough-brokers',
+      `${replicationFactor} replicas need ${replicationFactor} brokers; there are ${brokers.length}.`,
+      {
+        hint: `Use a replicationFactor of at most ${brokers.length}, or start more brokers.`,
+        facts: { replicationFactor, brokers: brokers.length },
+      },
+    )
+  }
+  const random = generator(request.seed)
+  const domains = domainsOf(brokers)
+  const sets: BrokerId[][] = []
+  for (let index = 0; index < partitionCount; index++)
+    sets.push(chooseReplicas(domains, replicationFactor, random))
+  const leaders = balanceLeaders(sets, new Map(brokers.map((broker) => [broker.id, broker.leaderCount])))
+  return orderReplicas(sets, leaders)
+}
+
+function domainsOf(brokers: readonly BrokerLoad[]): Domain[] {
+  const domains = new Map<string, Domain>()
+  for (const broker of [...brokers].sort((a, b) => a.id - b.id)) {
+    const domain = domains.get(broker.failureDomain) ?? new Domain()
+    domains.set(broker.failureDomain, domain)
+    domain.candidates.push({ id: broker.id, replicaCount: broker.replicaCount, draw: 0 })
+    domain.replicaCount += broker.replicaCount
+  }
+  return [...domains.values()]
+}
+
+function chooseReplicas(
+  domains: readonly Domain[],
+  replicationFactor: number,
+  random: () => number,
+): BrokerId[] {
+  for (const domain of domains) {
+    domain.chosenCount = 0
+    domain.draw = random()
+    for (const candidate of domain.candidates) candidate.draw = random()
+  }
+  const chosen: BrokerId[] = []
+  while (chosen.length < replicationFactor) {
+    const domain = least(
+      domains.filter((each) => !each.isUsedUp),
+      (a, b) => a.chosenCount - b.chosenCount || a.averageLoad - b.averageLoad || a.draw - b.draw,
+    )
+    const candidate = least(
+      domain.candidates.filter((each) => !chosen.includes(each.id)),
+      (a, b) => a.replicaCount - b.replicaCount || a.draw - b.draw,
+    )
+    candidate.replicaCount++
+    domain.replicaCount++
+    domain.chosenCount++
+    chosen.push(candidate.id)
+  }
+  return chosen
+}
+
+function least<T>(items: readonly T[], compare: (a: T, b: T) => number): T {
+  const first = items[0]
+  invariant(first !== undefined, 'There is a broker left for every replica.')
+  return items.reduce((best, item) => (compare(item, best) < 0 ? item : best), first)
+}
+
+/**
+ * Puts the leader first. The second replica takes over when the leader fails, so that position is spread evenly too.
+ */
+function orderReplicas(sets: readonly BrokerId[][], leaders: readonly BrokerId[]): BrokerId[][] {
+  const secondCounts = new Map<BrokerId, number>()
+  const countOf = (broker: BrokerId) => secondCounts.get(broker) ?? 0
+  return sets.map((set, index) => {
+    const leader = leaders[index]!
+    const followers = set.filter((broker) => broker !== leader).sort((a, b) => countOf(a) - countOf(b))
+    const second = followers[0]
+    if (second !== undefined) secondCounts.set(second, countOf(second) + 1)
+    return [leader, ...followers]
+  })
+}
+
+/** Mulberry32: the same seed gives the same numbers in [0, 1). */
+function generator(seed: number): () => number {
+  let state = seed >>> 0
+  return () => {
+    state = (state + 0x6d2b79f5) >>> 0
+    let mixed = Math.imul(state ^ (state >>> 15), state | 1)
+    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
+    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32
+  }
+}

@@ -1,0 +1,107 @@
+import type { BrokerId, GroupId, StoreId, TopicId } from '../../../base/ids.ts'
+
+/** What a long-running operation does. */
+export type OperationSubject =
+  | {
+      readonly kind: 'move-replicas'
+      readonly topic: string
+      readonly topicId: TopicId
+      readonly partition: number
+      readonly group: GroupId
+      readonly target: readonly BrokerId[]
+    }
+  /** All replicas leave the broker, which stays a member. */
+  | { readonly kind: 'drain-broker'; readonly broker: BrokerId }
+  /**
+   * Drains the broker, then removes it. `isForced`: it is permanently lost, and partitions may have fewer replicas for a while.
+   */
+  | { readonly kind: 'remove-broker'; readonly broker: BrokerId; readonly isForced: boolean }
+  /** Rebuilds the replicas of a dead broker on other brokers. The broker may return. */
+  | { readonly kind: 'repair-broker'; readonly broker: BrokerId }
+  /** Gives a broker's new store the votes of its registered store, group by group. */
+  | { readonly kind: 'replace-store'; readonly broker: BrokerId; readonly store: StoreId }
+  /** Records an unsafe recovery, which this broker has already carried out. */
+  | { readonly kind: 'unsafe-recover'; readonly broker: BrokerId; readonly store: StoreId }
+  /** Adds replicas to the partitions that have fewer than their replication factor. */
+  | { readonly kind: 'restore-replicas' }
+  /** Spreads replicas and preferred leaders evenly over the brokers. */
+  | { readonly kind: 'rebalance' }
+
+/** One change that a rebalance would make. The first broker of each list is the preferred leader. */
+export interface PlannedMove {
+  readonly topic: string
+  readonly partition: number
+  readonly from: readonly BrokerId[]
+  readonly to: readonly BrokerId[]
+}
+
+export type OperationState = 'running' | 'done' | 'failed' | 'cancelled'
+
+/** A long-running operation in the metadata. Its steps are partitions, or the phases of a move. */
+export interface Operation {
+  readonly id: string
+  readonly subject: OperationSubject
+  readonly state: OperationState
+  readonly stepsDone: number
+  readonly stepsTotal: number
+  readonly startedAtMs: number
+  readonly endedAtMs: number | undefined
+  /** Why it failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. */
+  readonly problem: string | undefined
+}
+
+export interface RecoveryRequest {
+  readonly isDryRun: boolean
+  /** The brokers that the operator knows to be lost. If others are missing too, the recovery is rejected. */
+  readonly lost: readonly BrokerId[] | undefined
+  /** The operator's name, which is recorded in the metadata. */
+  readonly by: string
+}
+
+/** A group without a majority, and the copy with which it continues. */
+export interface RecoveredCopy {
+  readonly voters: readonly BrokerId[]
+  /** The broker that continues. */
+  readonly broker: BrokerId
+  /** 'none': no copy survives, so the partition starts empty. 'damaged': no copy can continue. */
+  readonly copy: 'kept' | 'none' | 'damaged'
+  /** Records below this offset are kept. Later ones may be lost. Undefined for a group without records. */
+  readonly nextOffset: number | undefined
+  /** Log entries of the copy that are not known to be chosen. They are kept too. */
+  readonly undecidedCount: number
+}
+
+/** The plan or the result of an unsafe recovery (docs/protocol.md#unsafe-recovery). */
+export interface Recovery {
+  /** The brokers that are gone, or have lost their store. */
+  readonly lost: readonly BrokerId[]
+  /** Undefined if the metadata has kept its majority. */
+  readonly metadata: RecoveredCopy | undefined
+  readonly partitions: readonly (RecoveredCopy & { readonly topic: string; readonly partition: number })[]
+  /** Partitions that have kept their majority, and so lose nothing. */
+  readonly healthyCount: number
+  /** The operation that records the recovery. Undefined for a dry run. */
+  readonly operation: string | undefined
+}
+
+export type RecoveryJson = ReturnType<typeof recoveryJson>
+export type RecoveredCopyJson = ReturnType<typeof copyJson>
+
+/** The form that both the API and `synod unsafe-recover` show. */
+export function recoveryJson({ lost, metadata, partitions, healthyCount, operation }: Recovery) {
+  return {
+    lost: lost.map(String),
+    metadata: metadata && copyJson(metadata),
+    partitions: partitions.map((each) => ({
+      topic: each.topic,
+      partition: each.partition,
+      ...copyJson(each),
+    })),
+    healthyCount,
+    operation,
+  }
+}
+
+function copyJson({ voters, broker, copy, nextOffset, undecidedCount }: RecoveredCopy) {
+  return { voters: voters.map(String), broker: String(broker), copy, nextOffset, undecidedCount }
+}

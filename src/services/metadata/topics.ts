@@ -1,0 +1,170 @@
+import type { Author } from '../access/principal.ts'
+import type { InternalTopic } from '../../replication/hosting/group-kind.ts'
+import type { TopicId } from '../../base/ids.ts'
+import {
+  AUDIT_TOPIC,
+  REPLICATION_FACTOR_DEFAULT,
+  type Topic,
+  type TopicQuery,
+  type TopicSpec,
+} from '../../base/topic.ts'
+import type { TopicConfig } from '../../base/topic-settings.ts'
+import { rejectInternalTopic, requireLevel, SynodError } from '../../base/errors.ts'
+import type { ControllerCalls } from './controller-calls.ts'
+import type { MetadataGroup } from './machine/metadata-group.ts'
+
+/**
+ * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
+ * broker has applied it, so the client's next request sees it.
+ */
+export class TopicDirectory {
+  readonly #group: MetadataGroup
+  readonly #calls: ControllerCalls
+  readonly #creating = new Map<string, Promise<{ readonly topic: Topic; readonly created: boolean }>>()
+  readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
+
+  constructor(group: MetadataGroup, calls: ControllerCalls) {
+    this.#group = group
+    this.#calls = calls
+  }
+
+  /**
+   * An unknown topic may just have been created elsewhere, so this broker first catches up with the controller. A known
+   * topic may just have been deleted, which only `linearizable` rules out.
+   */
+  async find(
+    name: string,
+    { linearizable }: { readonly linearizable: boolean } = { linearizable: false },
+  ): Promise<Topic | undefined> {
+    if (name !== AUDIT_TOPIC) rejectInternalTopic(name)
+    const known = this.#group.metadata.topic(name)
+    if (known !== undefined && !linearizable) return known
+    await this.#calls.catchUp()
+    return this.#group.metadata.topic(name)
+  }
+
+  watch(name: string, listener: (topic: Topic) => void): () => void {
+    const listeners = this.#watchers.get(name) ?? new Set()
+    this.#watchers.set(name, listeners.add(listener))
+    const topic = this.#group.metadata.topic(name)
+    if (topic !== undefined) listener(topic)
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) this.#watchers.delete(name)
+    }
+  }
+
+  /** This broker has applied a change of the topic's settings or partition count. */
+  changed(topic: Topic): void {
+    for (const listener of this.#watchers.get(topic.name) ?? []) listener(topic)
+  }
+
+  list(query: TopicQuery): readonly Topic[] {
+    return this.#group.metadata.listTopics(query)
+  }
+
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined {
+    return this.#group.metadata.suggest(name, isVisible)
+  }
+
+  /** Concurrent requests with default settings share one command, since many producers often auto-create one topic. */
+  async create(
+    name: string,
+    spec: TopicSpec,
+    by?: Author,
+  ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+    rejectInternalTopic(name)
+    const isPlain =
+      spec.partitions === undefined &&
+      spec.replicationFactor === undefined &&
+      Object.keys(spec.config).length === 0
+    const inFlight = isPlain ? this.#creating.get(name) : undefined
+    if (inFlight !== undefined) return inFlight.then(({ topic }) => ({ topic, created: false }))
+    const creating = this.#create(name, spec, by)
+    if (isPlain) {
+      this.#creating.set(name, creating)
+      const forget = () => this.#creating.delete(name)
+      creating.then(forget, forget)
+    }
+    return creating
+  }
+
+  /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
+  async internal(
+    { name, level, partitions }: Omit<InternalTopic, 'open'>,
+    config: Partial<TopicConfig> = {},
+  ): Promise<Topic> {
+    const { metadata } = this.#group
+    const known = metadata.topic(name)
+    if (known !== undefined) return known
+    await this.#calls.catchUp()
+    // Workers often start together with a new cluster, and would give up after 'upgrade-unfinished'.
+    if (metadata.level < level && metadata.awaitedFounders.length > 0) {
+      const detail = `The new cluster is still waiting for broker ${metadata.awaitedFounders.join(', ')} to register.`
+      throw new SynodError('no-leader', detail, {
+        hint: 'Try again in a moment, and check that all brokers are running.',
+        retryAfterMs: 1_000,
+      })
+    }
+    requireLevel(metadata.level, level, `The internal topic ${name}`)
+    // The default also counts drained brokers, which cannot take replicas. The controller adds the missing ones later.
+    const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, metadata.loads().length)
+    try {
+      return (await this.#create(name, { partitions, replicationFactor, config })).topic
+    } catch (error) {
+      if (!(error instanceof SynodError) || error.code !== 'topic-config-differs') throw error
+      // A broker that is configured with another number of partitions came first.
+      await this.#calls.catchUp()
+      return metadata.topic(name)!
+    }
+  }
+
+  async alter(
+    name: string,
+    change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
+    ifRevision: number | undefined,
+    by?: Author,
+  ): Promise<Topic> {
+    rejectInternalTopic(name)
+    const { topicId } = await this.#calls.change({
+      kind: 'alterTopic',
+      name,
+      requestId: this.#calls.newRequestId(),
+      config: change.config,
+      partitions: change.partitions ?? null,
+      ifRevision: ifRevision ?? null,
+      by,
+    })
+    return this.#mustFind(name, topicId)
+  }
+
+  async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
+    rejectInternalTopic(name)
+    await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null, by })
+  }
+
+  async #create(
+    name: string,
+    spec: TopicSpec,
+    by?: Author,
+  ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+    const { created, topicId } = await this.#calls.change({
+      kind: 'createTopic',
+      name,
+      requestId: this.#calls.newRequestId(),
+      partitions: spec.partitions ?? null,
+      replicationFactor: spec.replicationFactor ?? null,
+      config: spec.config,
+      by,
+    })
+    return { topic: this.#mustFind(name, topicId), created }
+  }
+
+  /** Compares the id, because the name may belong to a newer topic by now. */
+  #mustFind(name: string, id: TopicId | undefined): Topic {
+    const topic = this.#group.metadata.topic(name)
+    if (topic !== undefined && topic.id === id) return topic
+    throw new SynodError('topic-not-found', `Topic '${name}' was deleted in the meantime.`, {
+      hint: 'Create it again if it is still needed.',
+    })
+  }
+}

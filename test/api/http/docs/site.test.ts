@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { test } from 'node:test'
+
+import { rankDocs } from '../../../../console/shell/rank-docs.ts'
+import { ERROR_CODES } from '../../../../src/base/errors.ts'
+import { operationsOf, type ApiDocument } from '../../../../src/api/http/snippets/openapi.ts'
+import type { SearchEntry } from '../../../../src/api/http/docs/site/search-entry.ts'
+import { VERSION } from '../../../../src/base/version.ts'
+import { openGateway } from '../support/open-gateway.ts'
+
+const PAGE_BYTES_MAX = 150_000
+
+function textOf(html: string): string {
+  const entities = { lt: '<', gt: '>', quot: '"', '#39': "'", amp: '&' }
+  return html
+    .replaceAll(/<[^>]*>/g, '')
+    .replaceAll(/&(lt|gt|quot|#39|amp);/g, (_, name: keyof typeof entities) => entities[name])
+}
+
+test('the documentation', async (t) => {
+  const { url } = await openGateway(t)
+  const get = (path: string, accept = 'text/html') => fetch(url + path, { headers: { accept } })
+  const linksOf = (html: string) =>
+    [...html.matchAll(/<[^>]* (?:href|src)="([^"]*)"/g)].map(([, href = '']) => href)
+  /** Everything that a reader can reach from /docs. */
+  const pages = new Map<string, string>()
+  const waiting = new Set(['/docs'])
+  for (const path of waiting) {
+    const response = await get(path)
+    assert.equal(response.status, 200, path)
+    const text = await response.text()
+    if (!/^\/(docs|problems)/.test(path)) continue
+    pages.set(path, text)
+    for (const link of linksOf(text))
+      if (!/^(https?:|#)/.test(link)) waiting.add(new URL(link, url + path).pathname)
+  }
+  const assertExists = (link: string, from: string): void => {
+    const [path = '', anchor] = link.split('#')
+    const page = pages.get(path || from)
+    assert.ok(
+      page?.includes(anchor === undefined ? '<h1>' : `id="${decodeURIComponent(anchor)}"`),
+      `${from}: ${link}`,
+    )
+  }
+
+  await t.test('has no dead anchor, no repeated id, and no heavy page', () => {
+    for (const [path, html] of pages) {
+      for (const link of linksOf(html)) if (/^(\/docs[^#]*)?#/.test(link)) assertExists(link, path)
+      const ids = [...html.matchAll(/<[^>]* id="([^"]*)"/g)].map(([, id]) => id)
+      assert.deepEqual(ids, [...new Set(ids)], path)
+      assert.ok(html.length < PAGE_BYTES_MAX, `${path} has ${html.length} characters.`)
+    }
+  })
+
+  await t.test('has every file of docs/, with its examples unchanged', () => {
+    for (const file of readdirSync('docs').filter((name) => name.endsWith('.md'))) {
+      const text = textOf(pages.get(`/docs/${file.slice(0, -3)}`) ?? '')
+      assert.notEqual(text, '', file)
+      for (const [, code = ''] of readFileSync(`docs/${file}`, 'utf8').matchAll(/^```\w*\n([^]*?)\n```/gm))
+        assert.ok(text.includes(code), `${file}: ${code}`)
+    }
+  })
+
+  await t.test('names source files instead of linking to them', () => {
+    assert.match(
+      pages.get('/docs/concepts') ?? '',
+      /<span class="source" title="src\/broker\/broker.ts">broker.ts</,
+    )
+  })
+
+  await t.test('shows every operation with its parameters, its grant, and calls to this broker', async () => {
+    const operations = operationsOf((await (await get('/openapi.json')).json()) as ApiDocument)
+    assert.ok(operations.length > 60)
+    for (const { operationId, parameters = [], description, path } of operations) {
+      const html = pages.get(`/docs/api/${operationId}`) ?? ''
+      for (const { name } of parameters)
+        assert.ok(html.includes(`<code>${name}</code>`), `${operationId}: ${name}`)
+      const needs = / (Needs .*)$/.exec(description)?.[1] ?? 'Needs no credentials.'
+      assert.ok(textOf(html).includes(needs.replaceAll('`', '')), `${operationId}: ${needs}`)
+      const calls = [...html.matchAll(/<pre.*?<\/pre>/gs)].filter(([pre]) => pre.includes(new URL(url).host))
+      assert.equal(calls.length, /api\.(json|yaml)$/.test(path) ? 1 : 5, operationId)
+    }
+    assert.match(
+      textOf(pages.get('/docs/api/createTopic') ?? ''),
+      /Fields of config\s+\w+[^]*retentionMs[^]*topic-config-differs/,
+    )
+    assert.ok(textOf(pages.get('/docs/api') ?? '').includes(`Synod API ${VERSION}`))
+  })
+
+  await t.test('can be searched', async () => {
+    const entries = (await (await get('/docs/search.json')).json()) as SearchEntry[]
+    for (const { href } of entries) assertExists(href, 'the index')
+    const found = (query: string) => rankDocs(entries, query).map(({ entry }) => entry.href)
+    for (const code of ERROR_CODES) assert.equal(found(code)[0], `/problems/${code}`)
+    assert.equal(found('delete a topic')[0], '/docs/api/deleteTopic')
+    assert.equal(found('trimPartition')[0], '/docs/api/trimPartition')
+    assert.equal(found('how long are records kept?')[0], '/docs/operations#how-long-records-are-kept')
+    assert.deepEqual([found('xylophone'), found('(*')], [[], []])
+  })
+})

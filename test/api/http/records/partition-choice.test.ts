@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import {
+  namedPartition,
+  partitionOfKey,
+  StickyPartitioner,
+} from '../../../../src/api/http/records/topic-lookup.ts'
+import { fakePorts } from '../fakes.ts'
+
+test('the default partitioner is zlib’s crc32 of the key’s UTF-8', () => {
+  const topic = fakePorts().topics.add('t', 7)
+  // Known answers: crc32("123456789") is 0xcbf43926.
+  assert.equal(partitionOfKey(topic, '123456789'), 0xcbf43926 % 7)
+  assert.equal(partitionOfKey(topic, ''), 0)
+  assert.equal(partitionOfKey(topic, 'é'), 0xe048d3e % 7)
+})
+
+test('concurrent requests share a partition, and sequential ones rotate', () => {
+  const topic = fakePorts().topics.add('t', 3)
+  const waiting: (() => void)[] = []
+  let isIdle = false
+  const sticky = new StickyPartitioner(
+    () => isIdle,
+    (run) => void waiting.push(run),
+  )
+  const seen = [1, 2, 3].map(() => {
+    const together = new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)])
+    assert.equal(together.size, 1)
+    assert.equal(waiting.length, 1)
+    waiting.pop()!()
+    return [...together][0]
+  })
+  assert.deepEqual(new Set(seen), new Set([0, 1, 2]))
+  isIdle = true
+  assert.equal(new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)]).size, 3)
+})
+
+test('topics that are written in turn each use all their partitions', () => {
+  const topics = ['a', 'b'].map((name) => fakePorts().topics.add(name, 4))
+  for (const isIdle of [true, false]) {
+    // Busy: each request opens a window of its own.
+    const sticky = new StickyPartitioner(
+      () => isIdle,
+      (run) => (isIdle ? undefined : run()),
+    )
+    const rounds = [1, 2, 3, 4].map(() => topics.map((topic) => sticky.next(topic)))
+    for (const index of [0, 1]) assert.equal(new Set(rounds.map((round) => round[index])).size, 4)
+  }
+})
+
+test('a named partition has to exist', () => {
+  const topic = fakePorts().topics.add('t', 2)
+  assert.equal(namedPartition(topic, 1), 1)
+  assert.throws(() => namedPartition(topic, 2), { code: 'partition-not-found' })
+})

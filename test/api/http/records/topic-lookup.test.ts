@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import { findPartition, TopicCreator } from '../../../../src/api/http/records/topic-lookup.ts'
+import type { Topic } from '../../../../src/base/topic.ts'
+import { fakeContext, fakePorts } from '../fakes.ts'
+
+test('pending creations are bounded, and a failed one is not cached', async () => {
+  const ports = fakePorts()
+  const plain = fakeContext(ports)
+  const context = { ...plain, options: { ...plain.options, autoCreateTopics: true } }
+  const creator = new TopicCreator()
+  const failing: ((error: Error) => void)[] = []
+  ports.topics.create = () =>
+    new Promise<{ topic: Topic; created: boolean }>((_resolve, reject) => failing.push(reject))
+  const under = Array.from({ length: 256 + 750 }, (_, index) => creator.findOrCreate(context, `t${index}`))
+  const settled = Promise.allSettled(under)
+  await new Promise((resolve) => setImmediate(resolve))
+  await assert.rejects(creator.findOrCreate(context, 'one-more'), { code: 'overloaded' })
+  while (failing.length > 0) {
+    for (const fail of failing.splice(0)) fail(new Error('no controller'))
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+  assert.ok((await settled).every(({ status }) => status === 'rejected'))
+  const again = creator.findOrCreate(context, 'one-more')
+  await new Promise((resolve) => setImmediate(resolve))
+  failing.at(-1)?.(new Error('still none'))
+  await assert.rejects(again, { message: 'still none' })
+})
+
+test('a partition is named by its number within the topic', () => {
+  const topic = fakePorts().topics.add('t', 3)
+  assert.equal(findPartition(topic, '2'), 2)
+  assert.throws(() => findPartition(topic, '3'), { code: 'partition-not-found' })
+  for (const text of ['', '-1', '1.5', 'a', '1e1', '123456'])
+    assert.throws(() => findPartition(topic, text), { code: 'invalid-parameter' }, text)
+})

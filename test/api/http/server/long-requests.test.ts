@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { connect } from 'node:net'
+import { test } from 'node:test'
+import { upTo } from '../../../support/lists.ts'
+import { eventually } from '../../../support/eventually.ts'
+import { fakeContext, fakePorts } from '../fakes.ts'
+import { openGateway } from '../support/open-gateway.ts'
+
+test('the long requests of a broken connection are forgotten, and a pipelined one never starts', async (t) => {
+  const ports = fakePorts()
+  const listeners: (() => void)[] = []
+  t.mock.method(ports.access, 'onChange', (listener: () => void) => (listeners.push(listener), () => {}))
+  const resolve = t.mock.method(ports.access, 'resolve')
+  const watchedCount = (): number => {
+    resolve.mock.resetCalls()
+    for (const listener of listeners) listener()
+    return resolve.mock.callCount()
+  }
+  const { port } = await openGateway(t, {}, ports)
+  ports.topics.add('t')
+  const socket = connect(port, '127.0.0.1').resume()
+  socket.write('GET /v1/topics/t/stream HTTP/1.1\r\nHost: localhost\r\n\r\n')
+  socket.write('POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n')
+  await eventually(() => assert.equal(watchedCount(), 1))
+  socket.resetAndDestroy()
+  await eventually(() => assert.equal(watchedCount(), 0))
+})
+
+test('ending many requests lets the event loop run, and the change waits for the last one', async (t) => {
+  const ports = fakePorts()
+  const onChange = t.mock.method(ports.access, 'onChange')
+  const { longRequests, principal, meter } = fakeContext(ports)
+  const events: string[] = []
+  const end = (): void => {
+    events.push('ended')
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+  }
+  for (const _ of upTo(10)) longRequests.add(principal, { kind: 'poll', meter, check() {}, end })
+  t.mock.method(ports.access, 'resolve', () => assert.fail('revoked'))
+  setImmediate(() => events.push('other work'))
+  await onChange.mock.calls[0]!.arguments[0]()
+  assert.equal(events.length, 11)
+  assert.equal(events.at(-1), 'ended')
+})

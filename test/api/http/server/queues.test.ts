@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { within } from '../../../support/eventually.ts'
+import { fakePorts, gate } from '../fakes.ts'
+import { openGateway } from '../support/open-gateway.ts'
+
+const RUNNING_MAX = 16
+
+for (const [path, queue] of [
+  ['/v1/rates', 'statistics'],
+  ['/v1/topics?stats=true', 'statistics'],
+  ['/v1/brokers/1/stop-check', 'stop-checks'],
+] as const)
+  test(`a flood of requests for ${path} waits in a queue`, async (t) => {
+    const { held, release } = gate()
+    let startedCount = 0
+    const fail = async (): Promise<never> => {
+      startedCount++
+      await held
+      throw new Error('The test has ended.')
+    }
+    const ports = fakePorts()
+    ports.cluster.checkStop = fail
+    const statistics = { ...ports.statistics, rates: fail, topics: fail }
+    const { gateway, url } = await openGateway(t, {}, { ...ports, statistics })
+    const flood = Array.from({ length: 40 }, async () => (await fetch(url + path)).text())
+    const places = gateway.pools.find(({ name }) => name === queue)!
+    await within(30_000, () => assert.deepEqual([startedCount, places.used], [RUNNING_MAX, 40 - RUNNING_MAX]))
+    release()
+    await Promise.all(flood)
+    assert.deepEqual([startedCount, places.used], [40, 0])
+  })

@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, IncomingMessage, type RequestListener } from 'node:http'
+import { connect, type Socket } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { test, type TestContext } from 'node:test'
+import { connect as connectTls } from 'node:tls'
+import { loadCertificates } from '../../../src/base/listener/certificates.ts'
+import { requestClass } from '../../../src/base/listener/http-server.ts'
+import { Listener } from '../../../src/base/listener/listener.ts'
+import { disconnect } from '../../../src/base/listener/raw-socket.ts'
+import { afterReading } from '../../../src/base/listener/read-pace.ts'
+import { eventually } from '../../support/eventually.ts'
+import { upTo } from '../../support/lists.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { TestCertificates } from '../../support/tls/certificates.ts'
+
+const CLIENTS = 12
+const CHUNKS = 10_000
+const TINY_CHUNKS = `POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n${'1\r\nx\r\n'.repeat(CHUNKS)}0\r\n\r\n`
+
+const sendLength: RequestListener = (request, response) =>
+  void text(request).then(
+    (body) => response.end(`length ${body.length}`),
+    () => {},
+  )
+
+/** Counts the chunks that the parser delivers, and the most in one iteration of the event loop. */
+async function open(t: TestContext, { handle = sendLength, isEncrypted = false } = {}) {
+  const chunks = { count: 0, inIteration: 0, inIterationMax: 0 }
+  class CountingRequest extends IncomingMessage {
+    override push(chunk: Buffer | null): boolean {
+      if (chunks.inIteration++ === 0) setImmediate(() => (chunks.inIteration = 0))
+      chunks.inIterationMax = Math.max(chunks.inIterationMax, chunks.inIteration)
+      chunks.count += chunk?.length ?? 0
+      return super.push(chunk)
+    }
+  }
+  const files = new TestCertificates(tempDir(t))
+  const certificates = loadCertificates('public', { certFile: files.certFile, keyFile: files.keyFile })
+  const tls = { certificates: () => certificates, allowsPlaintext: false, onHandshake: () => {} }
+  const options = { IncomingMessage: requestClass(() => true, CountingRequest), maxHeaderSize: 32 * 1024 }
+  const http = createServer(options, handle)
+  const served: Socket[] = []
+  http.on('connection', (socket) => served.push(socket))
+  const listener = new Listener({
+    name: 'public',
+    http,
+    front: isEncrypted ? { tls, refusePlaintext: () => {} } : undefined,
+    connectionsMax: 1_000,
+    onError: (error) => assert.fail(error),
+  })
+  await listener.listen({ host: '127.0.0.1', port: 0 })
+  const clients: Socket[] = []
+  t.after(() => {
+    const closed = listener.close()
+    http.closeAllConnections()
+    for (const client of clients) client.destroy()
+    return closed
+  })
+  const dial = (): Socket => {
+    const address = { host: '127.0.0.1', port: listener.port }
+    clients.push(isEncrypted ? connectTls({ ...address, ca: files.ca }) : connect(address))
+    return clients.at(-1)!.on('error', () => {})
+  }
+  const hasStarted = () => served.some(({ bytesRead }) => bytesRead > 0)
+  /** All clients send at once, when the server has their connections. Resolves when it has read the first. */
+  const flood = async (bytes = TINY_CHUNKS): Promise<Socket[]> => {
+    const sockets = upTo(CLIENTS).map(dial)
+    await eventually(() => assert.equal(served.length, CLIENTS))
+    for (const socket of sockets) socket.write(bytes)
+    while (!hasStarted()) await new Promise(setImmediate)
+    return sockets
+  }
+  return { listener, http, chunks, served, dial, flood }
+}
+
+const answerOf = async (socket: Socket): Promise<string> => String((await once(socket, 'data'))[0])
+
+for (const isEncrypted of [false, true])
+  test(`tiny chunks are spread over iterations, and none is lost${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+    const { chunks, flood } = await open(t, { isEncrypted })
+    for (const answer of await Promise.all((await flood()).map(answerOf)))
+      assert.match(answer, /length 10000$/)
+    assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+  })
+
+test('a body that is discarded after its response is paced too', async (t) => {
+  const { chunks, flood } = await open(t, { handle: (_request, response) => void response.end() })
+  await flood()
+  await eventually(() => assert.equal(chunks.count, CLIENTS * CHUNKS))
+  assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+})
+
+test("a debtor's new connections wait, but a usual request from its address passes them", async (t) => {
+  const { listener, chunks, dial, flood } = await open(t)
+  await flood()
+  const [costly, usual] = [dial(), dial()]
+  costly.write(TINY_CHUNKS)
+  usual.write('POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nab')
+  const late = answerOf(costly)
+  assert.match(await answerOf(usual), /length 2$/)
+  assert.ok(chunks.count < (CLIENTS / 2) * CHUNKS, `after ${chunks.count} chunks`)
+  assert.ok(listener.connections.used > CLIENTS + 2, 'The bytes that wait are charged.')
+  assert.match(await late, /length 10000$/)
+  assert.ok(chunks.count > (CLIENTS / 2) * CHUNKS, `after ${chunks.count} chunks`)
+  assert.ok(listener.connections.used <= CLIENTS + 2, 'The bytes are no longer charged.')
+})
+
+test('a timeout is judged only after the connection has had its turn', async (t) => {
+  const { served, flood } = await open(t)
+  await flood()
+  const waiting = served.findLast(({ bytesRead }) => bytesRead === 0)!
+  await new Promise<void>((resolve) => afterReading(waiting, resolve))
+  assert.ok(waiting.bytesRead > 0)
+})
+
+test('a request that names another caller does not free the connections that have not been read', async (t) => {
+  const { listener, chunks, flood } = await open(t, {
+    handle(request, response) {
+      listener.placeOf(request.socket).moveTo({ group: 'key:a', caller: '', isAdmin: false })
+      sendLength(request, response)
+    },
+  })
+  await Promise.all((await flood()).map(answerOf))
+  assert.ok(chunks.inIterationMax < 3 * CHUNKS, `${chunks.inIterationMax} in one iteration`)
+})
+
+test('headers that never end are paced', async (t) => {
+  const { served, dial } = await open(t)
+  const clients = upTo(40).map(dial)
+  await eventually(() => assert.equal(served.length, clients.length))
+  for (const client of clients) client.write(`GET / HTTP/1.1\r\n${'a:\r\n'.repeat(15_000)}`)
+  const readCount = () => served.filter(({ bytesRead }) => bytesRead > 0).length
+  while (readCount() === 0) await new Promise(setImmediate)
+  assert.ok(readCount() < clients.length / 2, `${readCount()} in one iteration`)
+  await eventually(() => assert.equal(readCount(), clients.length))
+})
+
+test('a connection that is upgraded while it waits is read afterwards', async (t) => {
+  const { http, dial } = await open(t, { handle: (_request, response) => void response.end() })
+  http.on('upgrade', (_request, socket) => socket.once('data', (data) => socket.end(data)).write('upgraded'))
+  const client = dial()
+  const [head, body] = TINY_CHUNKS.split(/(?<=chunked\r\n\r\n)/)
+  client.write(head!)
+  await answerOf(client)
+  client.write(`${body}GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n`)
+  assert.equal(await answerOf(client), 'upgraded')
+  client.write('again')
+  assert.equal(await answerOf(client), 'again')
+})
+
+for (const isEncrypted of [false, true])
+  test(`a client that has stopped reading is reset${isEncrypted ? ', with TLS' : ''}`, async (t) => {
+    const { served, dial } = await open(t, {
+      isEncrypted,
+      handle: (_request, response) => void response.end(Buffer.alloc(32 * 2 ** 20)),
+    })
+    const client = dial().pause()
+    client.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
+    await eventually(() => assert.ok(served[0]!.writableLength > 0))
+    disconnect(served[0]!)
+    await once(served[0]!, 'close')
+    // After a normal close, the first write would succeed.
+    assert.ok(await new Promise((resolve) => client.write('x', resolve)))
+  })

@@ -1,0 +1,90 @@
+// The smallest complete state machine: a replicated counter. CONTRIBUTING.md uses it as its example.
+import { z } from 'zod'
+import type { TopicDirectory } from '../../../src/services/metadata/topics.ts'
+import type { InternalTopic } from '../../../src/replication/hosting/group-kind.ts'
+import { MachineGroup } from '../../../src/replication/hosting/machine-group.ts'
+import type { Registry } from '../../../src/replication/hosting/registry.ts'
+import {
+  ENTRY_KIND,
+  type Entry,
+  type Row,
+  type StateMachine,
+} from '../../../src/replication/replica/state-machine.ts'
+import { json } from '../../../src/replication/routing/call.ts'
+import type { Router } from '../../../src/replication/routing/router.ts'
+import { unknownFeature } from '../../../src/base/feature-level.ts'
+
+const encode = (value: number) => Buffer.from(String(value))
+const decode = (bytes: Uint8Array | undefined) => Number(Buffer.from(bytes ?? []).toString())
+
+class Counter implements StateMachine<number> {
+  total = 0
+  #isChanged = false
+
+  apply({ kind, body }: Entry): number {
+    if (kind !== ENTRY_KIND.DATA) return this.total
+    const amount = decode(body)
+    if (!Number.isInteger(amount)) throw unknownFeature('a newer command of the counter')
+    this.total += amount
+    this.#isChanged = true
+    return this.total
+  }
+
+  takeRows(): Row[] {
+    const rows = this.#isChanged ? this.allRows() : []
+    this.#isChanged = false
+    return rows
+  }
+
+  allRows(): Row[] {
+    return [{ key: Buffer.from('total'), value: encode(this.total) }]
+  }
+
+  restore(rows: readonly Row[]): void {
+    this.total = decode(rows[0]?.value)
+  }
+}
+
+export class CounterGroup extends MachineGroup<Counter, number> {}
+
+export const COUNTER_TOPIC: InternalTopic = {
+  name: '_synod.counter',
+  level: 2,
+  partitions: 1,
+  // The default interval is far longer than a test.
+  open: (start) => new CounterGroup(start, new Counter(), { checkpointEntries: 5 }),
+}
+
+export function counterService(
+  { router, registry }: { router: Router; registry: Registry },
+  directory: TopicDirectory,
+) {
+  const add = router.calls.define({
+    name: 'counter.add',
+    request: json(z.int()),
+    reply: json<number>(),
+    effect: () => 'not-idempotent',
+    async run(amount, { group, timeoutMs }) {
+      const { result } = await registry.leading(group, CounterGroup).propose(encode(amount), timeoutMs)
+      return result
+    },
+  })
+  const get = router.calls.define({
+    name: 'counter.get',
+    request: json<undefined>(),
+    reply: json<number>(),
+    effect: () => 'read-only',
+    async run(_request, { group }) {
+      const { replica, machine } = registry.leading(group, CounterGroup)
+      // Without the barrier, a deposed leader could return an old total.
+      await replica.readBarrier()
+      return machine.total
+    },
+  })
+  const placement = async () => (await directory.internal(COUNTER_TOPIC)).partitions[0]!
+  // Both work at any broker, and resolve with the total.
+  return {
+    add: async (amount: number) => router.atLeader(await placement(), add, amount, 5_000),
+    get: async () => router.atLeader(await placement(), get, undefined, 5_000),
+  }
+}

@@ -1,0 +1,193 @@
+import assert from 'node:assert/strict'
+import type { ActCommand, AlterCommand, Lease } from '../../../../src/services/groups/machine/commands.ts'
+import { recordsOf, toRuns } from '../../../../src/services/groups/machine/runs.ts'
+import type { Backlog } from '../../../../src/services/groups/machine/state.ts'
+import { pluck, upTo } from '../../../support/lists.ts'
+import type { Random } from '../../../support/random.ts'
+import { NaiveQueue } from './naive-queue.ts'
+import { randomSettle, recent } from './random-settle.ts'
+import { TestGroup, text, type TestShard } from './test-shard.ts'
+
+const RECORDS = 50
+
+/** Sends random, late and repeated commands to a queue and to the naive one, and compares them. */
+export class QueueScenario {
+  readonly #random: Random
+  readonly #group: TestGroup
+  readonly #naive: NaiveQueue
+  readonly #leases: (Lease & { request: string })[] = []
+  readonly #seeks: Partial<AlterCommand>[] = []
+  readonly #taken: (readonly [delivery: number, record: string])[] = []
+  #lastAct: { command: Omit<ActCommand, 'kind' | 'group'>; changed: number } | undefined
+
+  #hasCut = false
+
+  constructor(random: Random, shard: TestShard) {
+    const config = {
+      attemptsMax: random.pick([1, 2, 4, null]),
+      openMax: random.pick([6, 20, 320]),
+      timeoutMs: random.pick([null, 15_000, 32_000]),
+      concurrencyMax: random.pick([null, null, 4]),
+      order: random.pick(['none', 'key'] as const),
+    }
+    this.#random = random
+    this.#group = new TestGroup('queue', [0], config, shard)
+    this.#naive = new NaiveQueue(this.#group.state.config)
+    this.#addPartition()
+  }
+
+  get #backlogs(): Backlog[] {
+    return this.#group.state.partitions.flatMap(({ backlogs }) => [...(backlogs?.values() ?? [])])
+  }
+
+  timePassed(): void {
+    this.#naive.advanceTo(this.#group.shard.at)
+  }
+
+  step(): void {
+    const random = this.#random
+    const log = random.pick(this.#group.logs)
+    log.end = Math.min(RECORDS, log.end + random.integer(3))
+    if (random.chance(0.15)) this.#administer()
+    else if (this.#backlogs.length > 0 && random.chance(0.3)) this.#refill()
+    else if (random.chance(0.5)) this.#lease()
+    else if (random.chance(0.3)) this.#extend()
+    else this.#settle()
+    this.#naive.applyTrimsAndSeeks()
+  }
+
+  check(): void {
+    const { partitions, lost, open, parked, deliveries } = this.#group.state
+    const naive = this.#naive
+    for (const { index, next, records, backlogs } of partitions) {
+      const states = naive.partitions[index]!.records.map(({ offset, key }) => {
+        const isSkipped = offset >= (backlogs?.get(key!)?.from ?? Infinity)
+        return records?.get(offset)?.state ?? (offset >= next ? 'new' : isSkipped ? 'skipped' : 'closed')
+      })
+      assert.equal(states.join(), pluck(naive.partitions[index]!.records, 'state').join())
+    }
+    // The trimmed records of a backlog count when it ends, unless a seek has cut it.
+    const counted = pluck(this.#backlogs, 'count').reduce((a, b) => a + b, 0)
+    assert.ok(lost <= naive.lost && counted >= naive.inState('skipped').length)
+    if (!this.#hasCut) assert.equal(lost + counted - naive.inState('skipped').length, naive.lost)
+    assert.equal(open, naive.inState('leased', 'waiting', 'parked').length)
+    assert.equal(parked, naive.inState('parked').length)
+    assert.equal(deliveries.size, new Set(pluck(naive.inState('leased'), 'holder')).size)
+  }
+
+  #lease(): void {
+    const group = this.#group
+    const limit = this.#random.pick([1, 3, 20])
+    const repeated = this.#random.chance(0.15) ? recent(this.#random, this.#leases) : undefined
+    const request = repeated?.request.replace(/ .*/, '') ?? group.newRequest()
+    const held = this.#naive.held(this.#leases.findLast((lease) => lease.request === request)?.delivery)
+    const { records: predicted } = group.availability
+    const backlogs = new Set(this.#backlogs.map(({ partition, key }) => `${partition} ${key}`))
+    const result = group.tryLease(limit, request)
+    const { delivery = 0, runs = [], attempts = [] } = 'why' in result ? {} : result
+    if (held.length > 0) return assert.equal(delivery, held[0]!.holder)
+
+    const expected = this.#naive.lease(delivery, limit, group.logs, backlogs)
+    assert.equal(text(recordsOf(runs)), text(expected))
+    assert.deepEqual(attempts, pluck(expected, 'attempts'))
+    assert.ok(predicted >= expected.length, 'a waiting fetch would miss records')
+    if ('why' in result) assert.equal(group.availability.records, 0, 'the coordinator would spin')
+    else this.#leases.push({ ...result, request })
+  }
+
+  /** Plays the coordinator, which may have read only a part of the log, and may repeat the command. */
+  #refill(): void {
+    const backlog = this.#random.pick(this.#backlogs)
+    const { partition, key, from } = backlog
+    const { state, shard } = this.#group
+    const to = Math.min(state.partitions[partition]!.next, from + this.#random.pick([2, RECORDS]))
+    const { records } = this.#naive.partitions[partition]!
+    const offsets = pluck(
+      records.slice(from, to).filter((record) => record.key === key),
+      'offset',
+    )
+    this.#naive.refill(partition, key, Math.min(offsets.length, shard.machine.wantedCount(backlog)))
+    this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
+    if (backlog.from !== from) this.#group.send({ kind: 'refill', partition, key, from, to, offsets })
+  }
+
+  #settle(): void {
+    const lease = recent(this.#random, this.#leases)
+    if (lease === undefined) return
+    const naive = this.#naive
+    const { how, outcomes } = randomSettle(this.#random, lease)
+    const isLive = naive.held(lease.delivery).length > 0
+    const { lost, expiresAt } = this.#group.settle(lease, how)
+    const isLost = (id: (typeof lost)[number]) => lost.some((other) => text([other]) === text([id]))
+    if (how.extend === false) assert.ok(!naive.held(lease.delivery).some(isLost))
+    for (const [id, outcome] of outcomes) if (outcome !== undefined) naive.settle(lease.delivery, id, outcome)
+    for (const id of recordsOf(how.ack!))
+      assert.ok(isLost(id) || naive.partitions[id.partition]!.records[id.offset]!.state === 'closed')
+    // A revived delivery no longer knows its request.
+    if (!isLive && expiresAt !== undefined) lease.request += ' revived'
+    const rest = outcomes.flatMap(([id, outcome]) => (outcome === undefined ? id : []))
+    naive.applyTrimsAndSeeks()
+    assert.equal(expiresAt !== undefined, how.extend === true && naive.extend(lease.delivery, rest, isLive))
+  }
+
+  /** A worker that is still busy, and may be late. It must learn of the records that an operator has taken from it. */
+  #extend(): void {
+    if (this.#leases.length === 0) return
+    const lease = this.#random.pick(this.#leases.slice(-8))
+    const naive = this.#naive
+    const isLive = naive.held(lease.delivery).length > 0
+    const { lost, expiresAt } = this.#group.settle(lease, { extend: true })
+    const isExtended = naive.extend(lease.delivery, recordsOf(lease.runs), isLive)
+    if (!isLive && isExtended) lease.request += ' revived'
+    assert.equal(expiresAt, isExtended ? naive.held(lease.delivery)[0]!.until : undefined)
+    for (const [delivery, id] of this.#taken)
+      if (isLive && delivery === lease.delivery) assert.ok(text(lost).split(' ').includes(id))
+  }
+
+  #administer(): void {
+    const random = this.#random
+    const group = this.#group
+    const { partition, start, end } = random.pick(group.logs)
+    const naive = this.#naive.partitions[partition]!
+    const action = random.pick(['seek', 'repeat', 'trim', 'grow', 'act', 'act', 'act'] as const)
+    if (action === 'seek') {
+      const nextOffset = random.integer(end + 1)
+      this.#naive.seek(partition, nextOffset)
+      this.#hasCut ||= this.#backlogs.length > 0
+      this.#seeks.push({
+        request: group.newRequest(),
+        ifRevision: group.state.revision,
+        seek: [{ partition, nextOffset }],
+      })
+      group.alter(this.#seeks.at(-1)!)
+    } else if (action === 'repeat') group.send({ request: '', ...recent(random, this.#seeks), kind: 'alter' })
+    else if (action === 'trim')
+      group.trim(partition, (naive.start = Math.min(end, start + random.integer(9))))
+    else if (action === 'grow') this.#addPartition()
+    else this.#act()
+  }
+
+  /** An operator acts on some open records, or an earlier action arrives again. */
+  #act(): void {
+    const random = this.#random
+    const repeated = random.chance(0.3) ? this.#lastAct : undefined
+    const action = random.pick(['retry', 'park', 'replay', 'dismiss'] as const)
+    const ids = this.#naive.inState('leased', 'waiting', 'parked').filter(() => random.chance(0.5))
+    const command = repeated?.command ?? { request: this.#group.newRequest(), action, runs: toRuns(ids) }
+    for (const record of ids)
+      if (repeated === undefined && action === 'park' && record.state === 'leased')
+        this.#taken.push([record.holder!, text([record])])
+    const changed = repeated?.changed ?? this.#naive.act(action, ids)
+    assert.deepEqual(this.#group.send({ kind: 'act', ...command }), { changed })
+    this.#lastAct = { command, changed }
+  }
+
+  #addPartition(): void {
+    const partition = this.#naive.partitions.length
+    if (partition === 3) return
+    const hashes = upTo(RECORDS).map(() => this.#random.pick([null, 0, 1, 2, 3]))
+    this.#naive.addPartition(hashes)
+    this.#group.logs[partition] = { partition, start: 0, end: 8, keys: { from: 0, hashes } }
+    this.#group.send({ kind: 'grow', partitions: partition + 1 })
+  }
+}

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import { errorPattern } from '../../../../src/services/groups/coordinator/record-list.ts'
+import { verdictOf, type Facts } from '../../../../src/services/groups/coordinator/verdict.ts'
+import { defaultGroupConfig, type GroupConfig } from '../../../../src/services/groups/port/settings.ts'
+import {
+  GROUP_STATE_NAMES,
+  progressName,
+  type GroupState,
+} from '../../../../src/services/groups/port/status.ts'
+
+const BEHIND: Facts = {
+  name: 'mailer',
+  topic: 'orders',
+  mode: 'queue',
+  config: defaultGroupConfig('queue'),
+  paused: false,
+  partitionCount: 2,
+  members: 0,
+  fetches: 2,
+  idleFetches: 0,
+  lag: 1_800,
+  lagMs: 90_000,
+  backlogMs: 90_000,
+  leased: 0,
+  waiting: 0,
+  parked: 0,
+  retrying: 0,
+  delayed: 0,
+  heldByKey: 0,
+  lost: 0,
+  isDeadLetterTopicGone: false,
+  nextDueInMs: undefined,
+  longestRunning: undefined,
+  unknownPartitions: 0,
+  stuckPartitions: 0,
+  stuck: [],
+  blockedBy: undefined,
+  rates: undefined,
+  lately: { done: 0, failed: 0 },
+  usedAtMs: 0,
+}
+const IDLE = { lag: 0, lagMs: 0, backlogMs: undefined }
+const rates = (appended: number, done: number, failed = 0) => ({
+  rates: { appended, done },
+  lately: { done: done * 30, failed: failed * 30 },
+})
+const config = (change: Partial<GroupConfig>) => ({ config: { ...BEHIND.config, ...change } })
+const running = (runningMs: number) => ({
+  leased: 1,
+  longestRunning: { partition: 0, offset: 17, runningMs },
+})
+const retries = (count: number) => ({ lag: count, retrying: count, delayed: count, nextDueInMs: 3_000_000 })
+const failing = { partition: 2, offset: 4_336, state: 'waiting', attempts: 7, reason: 'no' } as const
+const DEAD = config({ deadLetterTopic: 'dead' })
+const PROGRESS = {
+  name: progressName({ topic: 'eu.orders', name: 'g' }),
+  topic: 'dead',
+  mode: 'ordered',
+  fetches: 0,
+} as const
+
+const CASES: readonly (readonly [Partial<Facts>, GroupState, RegExp])[] = [
+  [{ ...IDLE, unknownPartitions: 1 }, 'unknown', /1 partition of orders/],
+  [{ paused: true, stuck: [failing] }, 'paused', /1,800 records behind in orders.*resumed/],
+  [IDLE, 'up-to-date', /^No record of orders is waiting\.$/],
+  [{ ...IDLE, fetches: 0 }, 'up-to-date', /No worker/],
+  [{ ...IDLE, lost: 3 }, 'up-to-date', /Retention deleted 3 records/],
+  [{ ...IDLE, parked: 65 }, 'parked', /^65 records wait for an operator to replay or dismiss them\.$/],
+  [{ lag: 40, lagMs: 300, backlogMs: 300, ...rates(100, 90) }, 'up-to-date', /90 records per second/],
+  [{ lagMs: 0, backlogMs: Infinity }, 'behind', /not known yet/],
+  [{ blockedBy: 'parked', fetches: 0 }, 'blocked', /Replay or dismiss/],
+  [{ fetches: 0, parked: 2, ...rates(10, 0) }, 'no-workers', /No worker is asking.*2 records are parked/],
+  [{ fetches: 0, lagMs: 1_000, backlogMs: 1_000 }, 'no-workers', /No worker is asking/],
+  [{ stuck: [failing], ...rates(1, 50) }, 'stuck', /record 2@4336, which has failed 7 times\.$/],
+  [{ stuck: [{ ...failing, state: 'leased' }, failing] }, 'stuck', /6 times.*1 other partition/],
+  [{ ...retries(40), ...rates(1, 0, 2) }, 'failing', /last 60 attempts have all failed/],
+  [{ lag: 8, lagMs: 300, backlogMs: 300 }, 'up-to-date', /^8 records have only just arrived\.$/],
+  // The only worker has just left, and has given its records back.
+  [{ fetches: 0, lag: 2, backlogMs: 20, ...rates(0, 1) }, 'no-workers', /No worker is asking/],
+  [{ fetches: 0, ...rates(20, 30) }, 'catching-up', /No worker is asking for records at the moment\.$/],
+  [{ ...IDLE, ...DEAD }, 'up-to-date', /go to dead\.$/],
+  [{ ...IDLE, ...DEAD, parked: 1 }, 'parked', /^1 record waits to be copied to dead\.$/],
+  [
+    { ...IDLE, ...DEAD, parked: 1, isDeadLetterTopicGone: true },
+    'parked',
+    /an operator.*dead does not exist.*Create/,
+  ],
+  [
+    PROGRESS,
+    'parked',
+    /^1,800 dead letters await.*any group.*: synod group redrive eu.orders g --from dead$/,
+  ],
+  [{ ...PROGRESS, name: progressName({ topic: 'a', name: 'b.c' }) }, 'parked', /redrive TOPIC GROUP --from/],
+  [{ ...PROGRESS, ...IDLE }, 'up-to-date', /^No new dead letter is in dead\. [^.]*redrive\.$/],
+  [{ ...PROGRESS, mode: 'queue' }, 'no-workers', /No worker/],
+  [rates(0, 0), 'stalled', /not finished a record/],
+  // A worker has just begun, and the rates do not show it yet.
+  [{ ...rates(0, 0), ...running(1_000) }, 'behind', /not known yet/],
+  [{ ...rates(0, 0), lately: { done: 1, failed: 0 } }, 'behind', /not known yet/],
+  [rates(30, 20), 'falling-behind', /finishes 20 per second, but 30 arrive\. Add workers/],
+  [{ ...rates(30, 20), mode: 'ordered', members: 2 }, 'falling-behind', /would not help\.$/],
+  [{ ...rates(30, 20), idleFetches: 1 }, 'falling-behind', /would not help\.$/],
+  [rates(30, 20, 10), 'falling-behind', /look at their errors first\.$/],
+  [{ ...rates(20, 10), blockedBy: 'leased' }, 'falling-behind', /openMax allows\.$/],
+  [{ ...rates(20, 10), ...config({ ratePerSecond: 10 }) }, 'falling-behind', /ratePerSecond/],
+  [{ ...rates(0, 10), leased: 4, ...config({ concurrencyMax: 4 }) }, 'limited', /only 4 records run/],
+  [{ ...rates(0, 10), backlogMs: undefined, heldByKey: 1_799 }, 'limited', /same key/],
+  // Every fourth job fails, so fewer are done than arrive. But nothing waits for a worker.
+  [{ ...retries(9), backlogMs: 20, ...rates(4, 3, 1) }, 'retrying', /^9 records have failed.*in 50 min\.$/],
+  [{ ...retries(1), backlogMs: undefined, ...rates(0, 0) }, 'retrying', /^1 record has failed/],
+  [{ ...retries(2), backlogMs: 20, nextDueInMs: -20 }, 'retrying', /the next is due now\.$/],
+  [{ lag: 1, delayed: 1, backlogMs: undefined }, 'working', /^1 record is postponed\.$/],
+  [{ lag: 1, backlogMs: undefined, ...running(90_000), ...rates(0, 0) }, 'working', /running, for 90 s/],
+  [{ lag: 1, backlogMs: undefined, ...running(900_000) }, 'long-running', /0@17 has been running for 15 min/],
+  [rates(20, 30), 'catching-up', /in about 3 min\./],
+  [rates(100, 102), 'behind', /lag stays the same/],
+]
+
+test('the verdict says what holds a group back, and asks for workers only if they would help', () => {
+  for (const [change, state, message] of CASES) {
+    const verdict = verdictOf({ ...BEHIND, ...change })
+    assert.equal(verdict.state, state, JSON.stringify(change))
+    assert.match(verdict.message, message)
+  }
+  assert.deepEqual(new Set(CASES.map(([, state]) => state)), new Set(GROUP_STATE_NAMES))
+})
+
+test('reasons that differ only in ids or numbers are one error', () => {
+  const errors = [
+    ['order 17 not found', 'order  4711 not found'],
+    ['no mailbox ada@example.com.', 'no mailbox zoë.b+1@mail.example.org.'],
+    ['connect ECONNREFUSED 10.0.0.7:5432', 'connect ECONNREFUSED 10.0.12.1:6432'],
+    ['job 3f2b8c1e-9d4a-4f6b-a1c2-0e5d7b9a8c6f took 1.5s', 'job deadbeef took 300ms'],
+    ['no customer cus_NffrFeUfNVxHib at 2026-01-31T09:00:00Z', 'no customer cus_9s6XKzkNRiz8i3 at 09:00'],
+    ['status 429 for /v1/users/7', 'status 429 for /v1/users/81'],
+    ['status 500 for /v1/users/7'],
+    ["Cannot read properties of undefined (reading 'name')"],
+    ["Cannot read properties of undefined (reading 'city')"],
+    ['1', '123456789'].map((id) => `${id} ${'a long story '.repeat(20)}`.slice(0, 200)),
+    ['', undefined],
+  ].map((reasons) => new Set(reasons.map((reason) => errorPattern(reason))))
+  assert.deepEqual(
+    errors.filter(({ size }) => size > 1),
+    [],
+  )
+  assert.equal(new Set(errors.flatMap((patterns) => [...patterns])).size, errors.length)
+})

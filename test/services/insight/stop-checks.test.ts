@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { brokerId, CONTROLLER_GROUP } from '../../../src/base/ids.ts'
+import { TestCluster } from '../../support/cluster.ts'
+
+/** Waits until broker 1 gives this result: safe, the metadata, the internal topics, and each impact on a partition. */
+async function expectCheck(cluster: TestCluster, broker: number, expected: string) {
+  let found = ''
+  for (let attempt = 0; attempt < 30 && found !== expected; attempt++) {
+    await cluster.pass(100)
+    const check = await cluster.finish(cluster.services(1).stopChecks.check(brokerId(broker)))
+    const counts = Object.entries(check.partitionCounts).flatMap(([impact, count]) =>
+      count === 0 ? [] : `${count} ${impact}`,
+    )
+    found = [check.isSafe, check.metadata, check.internalTopics, ...counts].join(', ')
+  }
+  assert.equal(found, expected)
+}
+
+test('one of three brokers may stop, but not while another one is shutting down or dead', async (t) => {
+  const cluster = await TestCluster.start(t, { config: { groupShards: 1 } })
+  const topic = await cluster.topic('orders', {}, 3)
+  await cluster.finish(
+    cluster.services(1).groups.create({ topic, name: 'g' }, { mode: 'queue', config: {}, starts: [] }),
+  )
+  for (const broker of cluster.ids) await expectCheck(cluster, broker, 'true, no-spare, no-spare, 3 no-spare')
+  cluster.broker(3).engine.heartbeats.drain()
+  await expectCheck(cluster, 2, 'false, stops, stops, 3 stops')
+  await cluster.kill(3)
+  await expectCheck(cluster, 3, 'true, no-spare, no-spare, 3 no-spare')
+  await expectCheck(cluster, 2, 'false, stops, stops, 3 stops')
+  await cluster.kill(2)
+  await expectCheck(cluster, 1, 'false, unknown, unknown, 3 unknown')
+})
+
+test('a single replica and minInSync make a stop unsafe, and the check predicts which writes fail', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 5 })
+  const create = async (name: string, replicationFactor: number, config = {}) =>
+    (
+      await cluster.finish(
+        cluster.services(1).directory.create(name, { partitions: 1, replicationFactor, config }),
+      )
+    ).topic
+  const wide = await create('wide', 5)
+  await expectCheck(cluster, 5, 'true, spare, none, 1 spare')
+  const strict = await create('strict', 5, { minInSync: 5 })
+  const owner = (await create('single', 1)).partitions[0]!.replicas[0]!
+  const other = cluster.others(owner).at(-1)!
+  await expectCheck(cluster, owner, 'false, spare, none, 1 spare, 2 stops')
+  await expectCheck(cluster, other, 'false, spare, none, 1 none, 1 spare, 1 stops')
+  const { examples } = await cluster.finish(cluster.services(1).stopChecks.check(brokerId(other)))
+  assert.deepEqual(examples, [{ topic: 'strict', partition: 0, impact: 'stops', replicaCount: 5 }])
+
+  await cluster.kill(other)
+  await cluster.pass(2_000)
+  await cluster.finish(cluster.append(owner, wide, ['a']))
+  await cluster.refused(cluster.append(owner, strict, ['a']), 'not-enough-in-sync')
+})
+
+test('the last broker with disk space may not stop, but one with a full disk may', async (t) => {
+  const cluster = await TestCluster.start(t)
+  await cluster.topic()
+  for (const id of [1, 2]) cluster.broker(id).space = { freeBytes: 1, full: true }
+  await expectCheck(cluster, 3, 'false, no-spare, none, 1 stops')
+  await expectCheck(cluster, 2, 'true, no-spare, none, 1 no-spare')
+})
+
+test('a broker that lags behind the metadata calls no stop safe', async (t) => {
+  const cluster = await TestCluster.start(t)
+  await cluster.topic()
+  // After a restart, broker 1 is not the controller.
+  await cluster.stop(1)
+  await cluster.open(1)
+  await cluster.allReady()
+  cluster.network.loses = (_from, to, group) => group === CONTROLLER_GROUP && to === 1
+  const spec = { partitions: 3, replicationFactor: 1, config: {} }
+  await cluster.finish(cluster.services(2).directory.create('unseen', spec))
+  await expectCheck(cluster, 3, 'false, unknown, none, 1 no-spare')
+})

@@ -1,6 +1,0 @@
-import { runCommand } from '../../support/simulation/command.ts'
-import { HOST_MUTANTS } from './mutants/host-mutants.ts'
-import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
-import { runGroups } from './run-groups.ts'
-
-process.exitCode = await runCommand('npm run sim:groups', runGroups, [...HOST_MUTANTS, ...MACHINE_MUTANTS])

@@ -1,5 +1,0 @@
-import { runCommand } from '../../support/simulation/command.ts'
-import { KEY_MUTANTS } from './mutants.ts'
-import { runKeys } from './run-keys.ts'
-
-process.exitCode = await runCommand('npm run sim:keys', runKeys, KEY_MUTANTS)

@@ -1,5 +1,0 @@
-import { testMutants } from '../support/simulation/seed-tests.ts'
-import { MUTANTS } from './mutants/mutants.ts'
-import { runBrokers } from './world.ts'
-
-testMutants(runBrokers, MUTANTS, 1_000)

@@ -1,0 +1,29 @@
+import type { BrokerConfig } from '../../../../src/broker/config/config.ts'
+import { MEMORY_BYTES_MIN, memoryShares } from '../../../../src/broker/config/memory.ts'
+import type { BrokerId } from '../../../../src/base/ids.ts'
+import { testConfig } from '../../../support/test-broker.ts'
+import type { BrokersContext } from '../context.ts'
+
+export function brokerConfig(
+  { swarm }: Pick<BrokersContext, 'swarm'>,
+  id: BrokerId,
+  seeds: readonly BrokerId[],
+): BrokerConfig {
+  return {
+    ...testConfig(id, seeds),
+    produceTimeoutMs: swarm.produceTimeoutMs,
+    groupShards: swarm.groupShards,
+    heartbeatMs: swarm.heartbeatMs,
+    suspectMs: swarm.suspectMs,
+    // The simulator starts scrubs itself.
+    scrubIntervalHours: 0,
+    leaderBalance: 'on',
+    upgrade: { hold: false, delayMs: 600_000 },
+    overrides: { checkpointEntries: swarm.checkpointEntries, groupIdleMs: 10_000 },
+    memory: {
+      ...memoryShares(MEMORY_BYTES_MIN),
+      tailCacheBytes: swarm.tailCacheBytes,
+      appendQueueBytesMax: swarm.appendQueueBytesMax,
+    },
+  }
+}

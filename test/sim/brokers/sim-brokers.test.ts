@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { NO_MUTANT } from '../harness/mutant.ts'
+import {
+  seedsFrom,
+  SKIPPED_WITH_FEW_SEEDS,
+  testDeterminism,
+  testRegressionSeeds,
+  testSeeds,
+} from '../harness/seed-tests.ts'
+import { FAULTS } from './faults/faults.ts'
+import { LOST_MAJORITY } from './mutants/operation-mutants.ts'
+import { runBrokers } from './world.ts'
+
+testDeterminism(runBrokers)
+testRegressionSeeds(runBrokers, 'test/sim/brokers/seeds.txt')
+
+const FIRST_SEEDS = 60
+const injected = new Set<string>()
+let storedCount = 0
+
+async function runAndCollect(seed: number) {
+  const report = await runBrokers(seed)
+  if (seed > FIRST_SEEDS) return report
+  for (const name of report.injected) injected.add(name)
+  storedCount += report.statistics['records stored']
+  return report
+}
+
+testSeeds(runAndCollect, 1, 500)
+
+test(
+  'the first seeds inject every kind of fault and absence, and store records',
+  { skip: SKIPPED_WITH_FEW_SEEDS },
+  () => {
+    const absences = ['down', 'isolated', 'stalled', 'paused', 'links']
+    const outcomes = ['trim', 'retention', 'repair']
+    for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
+      assert.ok(injected.has(name), `No seed injected '${name}'.`)
+    assert.ok(storedCount > 600, `Only ${storedCount} records were stored.`)
+  },
+)
+
+test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_SEEDS }, async () => {
+  for (const dataLoss of ['wipe', 'truncate', 'restore'] as const) {
+    const faulty = {
+      ...NO_MUTANT,
+      swarm: { brokerCount: 3, dataLoss, bitFlipEveryMs: Infinity, offlineCorruptionsMax: 0 },
+    }
+    // Not every seed gets as far as a loss, and which ones do changes with any timing in the broker.
+    let losses = 0
+    for (const seed of seedsFrom(1, 20)) {
+      const report = await runBrokers(seed, { mutant: faulty })
+      assert.equal(report.violation?.message, undefined, `seed ${seed}, ${dataLoss}`)
+      if ([...report.injected].includes(dataLoss) && ++losses === 2) break
+    }
+    assert.equal(losses, 2, `Too few seeds injected '${dataLoss}'.`)
+  }
+})
+
+test('a cluster is whole again after a lost majority, however the lost brokers return', async () => {
+  for (const lostMajority of ['empty-before', 'empty-after', 'with-old-disks'] as const) {
+    const swarm = { ...LOST_MAJORITY, lostMajority, firstHeartbeatMs: 3_000 }
+    const { violation, injected: faults } = await runBrokers(1, { mutant: { ...NO_MUTANT, swarm } })
+    assert.equal(violation?.message, undefined, lostMajority)
+    assert.ok(faults.has('recovery'), lostMajority)
+  }
+})

@@ -1,0 +1,44 @@
+import { MetadataGroup } from '../../../src/services/metadata/machine/metadata-group.ts'
+import { AccessService } from '../../../src/services/metadata/access/access-service.ts'
+import { CallTable } from '../../../src/replication/routing/call-table.ts'
+import { wrapping } from '../groups/mutants/mutant.ts'
+import { FAST_IO, type BrokersMutant } from '../brokers/mutants/mutant.ts'
+
+const RESTARTS = { ...FAST_IO, brokerCount: 3, isFormedFirst: true, crashEveryMs: 500, downMeanMs: 200 }
+
+export const KEY_MUTANTS: readonly BrokersMutant[] = [
+  {
+    name: 'no-check-on-apply',
+    about: 'A command does not name its author, so only the broker that was asked checks the key.',
+    swarm: RESTARTS,
+    install: wrapping(
+      MetadataGroup,
+      'submit',
+      (submit) => (command, timeoutMs) =>
+        submit('by' in command ? { ...command, by: undefined } : command, timeoutMs),
+    ),
+  },
+  {
+    name: 'early-revocation-response',
+    about: 'A revocation is answered without waiting for the other brokers.',
+    swarm: { brokerCount: 3, isFormedFirst: true },
+    install: wrapping(
+      CallTable,
+      'at',
+      (at, { self }) =>
+        (broker, call, ...rest) =>
+          call.name === 'applied' && broker !== self
+            ? Promise.resolve(undefined as never)
+            : at(broker, call, ...rest),
+    ),
+  },
+  {
+    name: 'stale-keys-after-restart',
+    about: 'A restarted broker checks keys before it has caught up.',
+    swarm: RESTARTS,
+    install: wrapping(AccessService, 'identify', (identify, service) => (caller) => {
+      service.caughtUp()
+      return identify(caller)
+    }),
+  },
+]

@@ -1,5 +1,0 @@
-import { runCommand } from '../support/simulation/command.ts'
-import { MUTANTS } from './mutants/mutants.ts'
-import { runSeed } from './world.ts'
-
-process.exitCode = await runCommand('npm run sim', runSeed, MUTANTS)

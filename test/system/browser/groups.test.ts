@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict'
+import { execSync } from 'node:child_process'
+import { once } from 'node:events'
+import { test } from 'node:test'
+import WebSocket from 'ws'
+
+import type { Schemas } from '../../../console/api/types.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { accessibilityFindings, openPage, startBrowser, WITH_BROWSER } from './support/browser.ts'
+import { ask } from './support/sample-data.ts'
+
+// The brokers inherit this. With fewer shards, the drain is shorter.
+process.env['SYNOD_GROUP_SHARDS'] = '2'
+
+const GROUPS = '/v1/topics/orders/groups'
+
+test('consumer groups, brokers and operations', WITH_BROWSER, async (t) => {
+  const browser = await startBrowser(t)
+  const cluster = await startDev(t, { brokers: 4, args: ['--no-restart'] })
+  const { url } = cluster.broker('1')
+  await ask(url, 'PUT /v1/topics/orders', {})
+  await ask(url, 'POST /v1/topics/orders/batches', {
+    records: ['ada', 'bob', 'eve'].map((text) => ({ text })),
+  })
+  const page = await openPage(t, browser, `${url}/console/topics/orders#tab=groups`)
+  const dialog = page.getByRole('dialog')
+  const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
+  const follow = (name: string) => page.getByRole('link', { name, exact: true }).first().click()
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+  const confirm = async (name: string) => {
+    await dialog.getByRole('button', { name, exact: true }).click()
+    await dialog.waitFor({ state: 'detached' })
+  }
+  const status = async (group: string) => (await ask(url, `GET ${GROUPS}/${group}`)) as Schemas['GroupStatus']
+  const failNext = async (group: string, limit: number) => {
+    const { delivery } = (await ask(url, `POST ${GROUPS}/${group}/fetch?limit=${limit}`)) as {
+      delivery: string
+    }
+    await ask(url, `POST ${GROUPS}/${group}/fetch?wait=0&reason=mailbox+full&failed=${delivery}`)
+  }
+
+  await t.test('the command of the empty tab creates a group, whose settings can be changed', async () => {
+    await see('No consumer groups yet')
+    execSync(await page.locator('pre').innerText(), { stdio: 'ignore' })
+    await follow('mailer')
+    await see(/No workers\. 3 records behind in orders/)
+    await press('Change attemptsMax')
+    await dialog.getByRole('spinbutton').fill('1')
+    await confirm('Change')
+    assert.equal((await status('mailer')).config.attemptsMax, 1)
+  })
+
+  await t.test('parked records show their reason, and can be replayed', async () => {
+    await failNext('mailer', 1)
+    await see('mailbox full')
+    assert.match((await page.getByRole('link', { name: '0@0' }).getAttribute('href'))!, /orders#at=0:0$/)
+    assert.deepEqual(await accessibilityFindings(page), [])
+    await press('Replay')
+    await confirm('Replay')
+    await see('Replayed 1 record.')
+    assert.equal((await status('mailer')).parked, 0)
+  })
+
+  await t.test('a seek shows its effect first, and skips a failing record', async () => {
+    await ask(url, `PUT ${GROUPS}/billing`, {})
+    const { delivery } = (await ask(url, `POST ${GROUPS}/billing/fetch?limit=1`)) as { delivery: string }
+    await ask(url, `POST ${GROUPS}/billing/settle`, {
+      delivery,
+      failed: [{ record: '0@0', delayMs: 600_000 }],
+    })
+    await follow('Consumer groups')
+    await follow('billing')
+    await see(/Stuck\..*Partition 0 waits for record 0@0/)
+    await press('Skip the failing record of partition 0')
+    await see('The group skips 1 record.')
+    assert.equal((await status('billing')).lag, 3)
+    await confirm('Seek')
+    assert.equal((await status('billing')).lag, 2)
+    await page.getByRole('img', { name: /^The lag is 2 records/ }).waitFor()
+  })
+
+  await t.test('a member is removed, and the group is deleted', async (own) => {
+    const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/ws`)
+    own.after(() => socket.terminate())
+    await once(socket, 'open')
+    const subscription = {
+      topic: 'orders',
+      group: { name: 'billing', member: 'worker-1' },
+      credit: { records: 1, bytes: 1 },
+    }
+    socket.send(JSON.stringify({ type: 'subscribe', id: '1', sid: 'a', ...subscription }))
+    await see('worker-1')
+    // A crashed member keeps its partitions until its lease ends.
+    socket.terminate()
+    await press('Remove worker-1')
+    await confirm('Remove')
+    assert.deepEqual((await status('billing')).members, [])
+    await press('Delete group')
+    await dialog.getByLabel('Type billing to confirm').fill('billing')
+    await confirm('Delete')
+    await see('The only group')
+  })
+
+  await t.test('a broker may stop unless a partition needs it, and a drain changes that', async () => {
+    // Placement evens out the brokers' loads, so it takes this many for broker 4 to get one for certain.
+    await ask(url, 'PUT /v1/topics/single', { partitions: 9, replicationFactor: 1 })
+    await follow('Brokers')
+    await follow('Broker 4')
+    await see(/Do not stop broker 4 now\. Without it, \d partitions? would not accept writes/)
+    assert.deepEqual(await accessibilityFindings(page), [])
+    await press('Drain')
+    await confirm('Drain')
+    await page.getByRole('row', { name: /broker 4 op\d+ Done/ }).waitFor()
+    await see('You can stop broker 4. It holds no partitions')
+    await press('Return to service')
+    await confirm('Return to service')
+    await page.getByRole('button', { name: 'Drain' }).waitFor()
+  })
+
+  await t.test('a dead broker is removed by force, and no other one may stop meanwhile', async () => {
+    await ask(url, 'DELETE /v1/topics/single')
+    cluster.kill('4')
+    await see(/Broker 4 is down\. Writes continue without it/)
+    await press('Remove')
+    await dialog.getByLabel('Type broker 4 to confirm').fill('broker 4')
+    await confirm('Remove')
+    await see('Broker 4 is not a member of this cluster')
+    await follow('Brokers')
+    await follow('Broker 2')
+    await see('You can stop broker 2.')
+    cluster.kill('3')
+    await see(/Do not stop broker 2 now\..*the metadata would not accept writes\. First bring broker 3 back/)
+  })
+})

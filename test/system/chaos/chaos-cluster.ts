@@ -1,0 +1,292 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { brokerProcess } from '../../../src/cli/broker-process.ts'
+import { freePorts } from '../../../src/cli/dev/ports.ts'
+import { invariant } from '../../../src/base/invariant.ts'
+import { MAIN } from '../../support/dev-cluster.ts'
+import { ShimmedDisk } from './disk/disk-shim.ts'
+import type { LinkFault } from './network/link.ts'
+import { Network } from './network/network.ts'
+
+interface Broker {
+  readonly id: number
+  readonly url: string
+  readonly args: readonly string[]
+  readonly logFile: string
+  /** Undefined if the cluster runs without the disk shim. */
+  readonly disk: ShimmedDisk | undefined
+  readonly dataFolder: string
+  /** The broker may exit because its disk is failing. */
+  mayFail: boolean
+  /** Its files were damaged. It may detect that and exit at any later time. */
+  isDamaged: boolean
+  /** A fault is keeping the broker down. */
+  isHeldDown: boolean
+  child: ChildProcess | undefined
+}
+
+/** How a broker exits when its disk fails or is damaged (docs/operations.md). */
+const DISK_FAILED_EXIT_CODE = 73
+/** Signals with which LevelDB crashes on corrupt files. */
+const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']
+
+export interface ChaosClusterOptions {
+  readonly folder: string
+  readonly brokers: number
+  /** The library that injects disk faults. */
+  readonly diskShim?: string | undefined
+  /** Extra flags and their values, for all brokers. */
+  readonly flags?: Readonly<Record<string, string>>
+}
+
+/** A broker exit that the test did not cause. */
+export interface UnexpectedEnd {
+  readonly broker: number
+  readonly reason: string
+}
+
+/**
+ * Brokers as real `synod serve` processes. The seeds and the metadata contain the address of each broker's proxy, so
+ * all traffic between brokers is subject to network faults. Clients connect directly.
+ */
+export class ChaosCluster {
+  readonly unexpectedEnds: UnexpectedEnd[] = []
+  readonly #brokers: readonly Broker[]
+  readonly #network: Network
+  readonly #holdsSinceMs = new Map<number, number>()
+  readonly #secret = randomBytes(32).toString('hex')
+  #isOver = false
+
+  static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
+    const ports = await freePorts(3 * options.brokers, '127.0.0.1', new Set())
+    const cluster = new ChaosCluster(options, ports)
+    try {
+      await Promise.all(cluster.ids.map((id) => cluster.launch(id)))
+      await Promise.all(cluster.#brokers.map((broker) => readiness(broker)))
+    } catch (error) {
+      await cluster.stop()
+      throw error
+    }
+    return cluster
+  }
+
+  private constructor(
+    { folder, brokers: count, diskShim, flags = {} }: ChaosClusterOptions,
+    ports: readonly number[],
+  ) {
+    const ids = Array.from({ length: count }, (_, index) => index + 1)
+    const port = (id: number, which: 0 | 1 | 2): number => ports[(id - 1) * 3 + which]!
+    this.#network = new Network(ids.map((id) => ({ id, port: port(id, 2), targetPort: port(id, 1) })))
+    const seeds = ids.map((id) => `${id}=127.0.0.1:${port(id, 2)}`).join(',')
+    this.#brokers = ids.map((id) => {
+      const dataFolder = join(folder, `broker-${id}`)
+      mkdirSync(dataFolder, { recursive: true })
+      const settings = {
+        '--broker-id': String(id),
+        '--data-folder': dataFolder,
+        '--public-port': String(port(id, 0)),
+        '--internal-port': String(port(id, 1)),
+        '--seeds': seeds,
+        ...flags,
+      }
+      return {
+        id,
+        url: `http://127.0.0.1:${port(id, 0)}`,
+        args: [
+          ...brokerProcess([], {}).execArgv,
+          MAIN,
+          'serve',
+          '--ready-json',
+          ...Object.entries(settings).flat(),
+        ],
+        logFile: join(folder, `broker-${id}.log`),
+        disk:
+          diskShim === undefined
+            ? undefined
+            : new ShimmedDisk(diskShim, join(folder, `disk-${id}`), dataFolder),
+        dataFolder,
+        mayFail: false,
+        isDamaged: false,
+        isHeldDown: false,
+        child: undefined,
+      }
+    })
+    process.once('exit', this.#killAll)
+  }
+
+  get ids(): readonly number[] {
+    return this.#brokers.map(({ id }) => id)
+  }
+
+  get urls(): readonly string[] {
+    return this.#brokers.map(({ url }) => url)
+  }
+
+  urlOf(id: number): string {
+    return this.#broker(id).url
+  }
+
+  dataFolderOf(id: number): string {
+    return this.#broker(id).dataFolder
+  }
+
+  isRunning(id: number): boolean {
+    return this.#broker(id).child !== undefined
+  }
+
+  /** Starts the process if it does not run. */
+  async launch(id: number): Promise<void> {
+    const broker = this.#broker(id)
+    broker.isHeldDown = false
+    if (broker.child !== undefined || this.#isOver) return
+    this.#holdsSinceMs.set(id, performance.now())
+    const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
+    const log = openSync(broker.logFile, 'a')
+    const child = spawn(process.execPath, broker.args, {
+      env: {
+        ...brokerProcess([], {}).env,
+        ...Object.fromEntries(others),
+        ...broker.disk?.environment,
+        SYNOD_CLUSTER_SECRET: this.#secret,
+      },
+      stdio: ['pipe', 'pipe', log],
+    })
+    closeSync(log)
+    child.stdin?.on('error', () => undefined)
+    broker.child = child
+    child.once('exit', (code, signal) => {
+      broker.child = undefined
+      if (!this.#isOver) this.#network.refuse(id).catch(() => undefined)
+      const isOfDisk = (broker.mayFail || broker.isDamaged) && code === DISK_FAILED_EXIT_CODE
+      const isOfDamage = broker.isDamaged && DAMAGE_SIGNALS.includes(signal)
+      if (!this.#isOver && !child.killed && !isOfDisk && !isOfDamage)
+        this.unexpectedEnds.push({ broker: id, reason: `exit code ${code}, signal ${signal}` })
+    })
+    await this.#network.open(id)
+  }
+
+  /** Restarts a broker that has exited, unless a fault is keeping it down. */
+  async revive(id: number): Promise<void> {
+    if (!this.#broker(id).isHeldDown) await this.launch(id)
+  }
+
+  /** The next `revive` restarts the broker. */
+  askToEnd(id: number): void {
+    this.#broker(id).child?.kill('SIGTERM')
+  }
+
+  /** Resolves when the process has exited. It stays down until `launch` is called. */
+  async end(id: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+    const broker = this.#broker(id)
+    const { child } = broker
+    broker.isHeldDown = true
+    if (child === undefined) return
+    const gone = once(child, 'exit')
+    child.kill(signal)
+    await gone
+  }
+
+  pause(id: number): void {
+    trySignal(this.#broker(id).child?.pid, 'SIGSTOP')
+  }
+
+  resume(id: number): void {
+    trySignal(this.#broker(id).child?.pid, 'SIGCONT')
+  }
+
+  /** Requires a cluster that was started with the shim. */
+  disk(id: number): ShimmedDisk {
+    const { disk } = this.#broker(id)
+    invariant(disk !== undefined, `Broker ${id} runs without the disk shim.`)
+    return disk
+  }
+
+  /** Sets whether the broker may exit because of its disk. */
+  allowDiskFailure(id: number, isAllowed: boolean): void {
+    this.#broker(id).mayFail = isAllowed
+  }
+
+  /** Call it before damaging the broker's files. The broker may then exit because of the damage. */
+  allowDamage(id: number): void {
+    this.#broker(id).isDamaged = true
+  }
+
+  inject(from: number, to: number, fault: LinkFault): Promise<void> {
+    return this.#network.inject(from, to, fault)
+  }
+
+  repair(from: number, to: number, fault: LinkFault): Promise<void> {
+    return this.#network.repair(from, to, fault)
+  }
+
+  /** Invariant violations in the brokers' logs, such as diverged replicas. Disk damage does not excuse them. */
+  get brokenInvariants(): readonly string[] {
+    return this.#brokers.flatMap(({ id, logFile }) =>
+      [...readFileSync(logFile, 'utf8').matchAll(/"message":"(I\d+: [^"]*)"/g)].map(
+        ([, sentence]) => `Broker ${id} said: ${sentence}`,
+      ),
+    )
+  }
+
+  /** Resident memory in MiB. Undefined if it is unavailable or the process has exited. */
+  memoryOf(id: number): { readonly pid: number; readonly mib: number } | undefined {
+    const pid = this.#broker(id).child?.pid
+    if (pid === undefined) return undefined
+    try {
+      const kib = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
+      return kib === undefined ? undefined : { pid, mib: Number(kib) / 1_024 }
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Ends every process and closes every socket. */
+  async stop(): Promise<void> {
+    this.#isOver = true
+    process.off('exit', this.#killAll)
+    for (const id of this.ids) this.resume(id)
+    await Promise.all(this.ids.map((id) => this.end(id, 'SIGKILL')))
+    await this.#network.close()
+  }
+
+  readonly #killAll = (): void => {
+    for (const { child } of this.#brokers) trySignal(child?.pid, 'SIGKILL')
+  }
+
+  noteNewReplicas(id: number): void {
+    this.#holdsSinceMs.set(id, performance.now())
+  }
+
+  /** How long the running process has held all its replicas. */
+  heldMs(id: number): number {
+    return performance.now() - this.#holdsSinceMs.get(id)!
+  }
+
+  #broker(id: number): Broker {
+    const broker = this.#brokers[id - 1]
+    invariant(broker !== undefined, `There is no broker ${id}.`)
+    return broker
+  }
+}
+
+/** Resolves when the broker prints its ready line. */
+async function readiness({ child, id, logFile }: Broker): Promise<void> {
+  invariant(child?.stdout, 'A broker that was launched has an output.')
+  let text = ''
+  for await (const chunk of child.stdout) {
+    text += String(chunk)
+    if (text.includes('"ready":true')) return void child.stdout.resume()
+  }
+  throw new Error(`Broker ${id} did not start, see ${logFile}: ${text}`)
+}
+
+function trySignal(pid: number | undefined, signal: NodeJS.Signals): void {
+  try {
+    if (pid !== undefined) process.kill(pid, signal)
+  } catch {
+    // The process has already exited, and its exit handler reports that.
+  }
+}

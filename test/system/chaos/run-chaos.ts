@@ -1,0 +1,285 @@
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { checkHistoryFile, HistoryFile } from '../../support/history/history-file.ts'
+import type { Operation, Outcome } from '../../support/history/operation.ts'
+import { Random } from '../../support/random.ts'
+import { eventually } from '../../support/eventually.ts'
+import { ChaosCluster } from './chaos-cluster.ts'
+import { startProducers, startReaders } from './load/clients.ts'
+import { DamagedDisks } from './disk/damaged-disks.ts'
+import { inflict } from './faults.ts'
+import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
+import { GapWatch, type PastEpisode } from './gaps.ts'
+import { GroupLoad } from './groups/group-load.ts'
+import type { ChaosReport } from './report.ts'
+import { MemoryWatch } from './memory.ts'
+import { Operator } from './disk/operator.ts'
+import { createTopic, disableRetention } from './load/topic.ts'
+import { Trimmer, type TrimCounts } from './load/trimmer.ts'
+import type { Reader } from './load/readers.ts'
+import {
+  DAMAGE_KINDS,
+  DISK_KINDS,
+  REPLICAS,
+  schedule,
+  showFault,
+  type Episode,
+  type FaultKind,
+} from './schedule.ts'
+
+export interface ChaosOptions {
+  /** An existing folder for data, logs and the history. */
+  readonly folder: string
+  readonly brokers: number
+  readonly partitions: number
+  readonly seed: number
+  /** Duration of the fault phase. */
+  readonly faultsMs: number
+  /** Duration of one fault. */
+  readonly durationMs: { readonly min: number; readonly max: number }
+  readonly quietMs: { readonly min: number; readonly max: number }
+  /** The kinds of fault to draw from; all if left out. */
+  readonly kinds?: readonly FaultKind[] | undefined
+  /** The library that injects disk faults. They are skipped without it. */
+  readonly diskShim?: string | undefined
+  /** Each producer's pause between two operations. */
+  readonly producerPauseMs: number
+  /** How long the topic keeps records. With null, only explicit trims remove them. */
+  readonly retentionMs: number | null
+  /** Adds consumer groups to the load. */
+  readonly hasGroups: boolean
+  say(sentence: string): void
+}
+
+const TOPIC = 'chaos'
+const HEAL_MS_MAX = 90_000
+const SAMPLE_MS = 1_000
+const WRONGS_MAX = 50
+
+/** Starts a cluster, injects faults under load, heals it, and checks the history of all clients. */
+export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
+  mkdirSync(options.folder, { recursive: true })
+  const cluster = await ChaosCluster.start(options)
+  const run = new ChaosRun(options, cluster)
+  try {
+    return await run.run()
+  } finally {
+    await cluster.stop()
+  }
+}
+
+class ChaosRun {
+  readonly #options: ChaosOptions
+  readonly #cluster: ChaosCluster
+  readonly #random: Random
+  readonly #history: HistoryFile
+  readonly #operations = new Map<string, Record<Outcome, number>>()
+  readonly #faults = new Map<FaultKind, number>()
+  readonly #episodes: PastEpisode[] = []
+  readonly #gaps = new GapWatch()
+  readonly #memory = new Map<number, MemoryWatch>()
+  readonly #wrongs: string[] = []
+  readonly #damagedDisks = new DamagedDisks(REPLICAS)
+  #startMs = 0
+
+  constructor(options: ChaosOptions, cluster: ChaosCluster) {
+    this.#options = options
+    this.#cluster = cluster
+    this.#random = new Random(options.seed)
+    this.#history = new HistoryFile(join(options.folder, 'history.jsonl'))
+  }
+
+  async run(): Promise<ChaosReport> {
+    const { brokers, partitions, retentionMs, folder, hasGroups } = this.#options
+    const replicas = Math.min(brokers, REPLICAS)
+    const { urls } = this.#cluster
+    const load = { urls, topic: TOPIC, partitions }
+    await createTopic(urls, TOPIC, { partitions, replicationFactor: replicas, config: { retentionMs } })
+    await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
+    const wrong = (sentence: string): void => this.#wrong(sentence)
+    const groupLoad = hasGroups
+      ? await GroupLoad.start({
+          urls,
+          folder,
+          replicas,
+          wrong,
+          random: this.#random.fork('groups'),
+          timeoutMs: HEAL_MS_MAX,
+        })
+      : undefined
+    const heldMs = (broker: number): number => this.#cluster.heldMs(broker)
+    const trimmer = new Trimmer({ ...load, random: this.#random.fork('trims'), retentionMs, heldMs, wrong })
+    const clients = {
+      ...load,
+      random: this.#random,
+      pauseMs: this.#options.producerPauseMs,
+      record: (operation: Operation) => {
+        this.#record(operation)
+        if (operation.type === 'produce') trimmer.stored(operation)
+      },
+      trimmed: (partition: number, logStart: number) => trimmer.observed(partition, logStart),
+      unexpected: (sentence: string) => this.#wrong(sentence),
+    }
+    const producers = startProducers(clients)
+    const readers = startReaders(clients)
+    const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS)
+    const operator = new Operator({
+      cluster: this.#cluster,
+      damagedDisks: this.#damagedDisks,
+      topic: TOPIC,
+      say: this.#options.say,
+    })
+    let trims: TrimCounts
+    let groups: ChaosReport['groups']
+    try {
+      await this.#inject(groupLoad)
+      groupLoad?.endFaults()
+      await Promise.all([trimmer, ...producers].map((each) => each.stop()))
+      await this.#untilWell(operator)
+      await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
+      await this.#settle(readers, { replicas, trimmer })
+      await groupLoad?.drain().catch((error: unknown) => this.#wrong(String(error)))
+    } finally {
+      clearInterval(sampling)
+      await Promise.all([operator, trimmer, ...producers, ...readers].map((each) => each.stop()))
+      trims = trimmer.finish((partition, below) => this.#history.add({ type: 'trim', partition, below }))
+      await this.#history.close()
+      groups = (await groupLoad?.finish()) ?? []
+    }
+    const { unexpectedEnds } = this.#cluster
+    for (const { broker, reason } of unexpectedEnds)
+      this.#wrong(`Broker ${broker} ended by itself: ${reason}.`)
+    for (const sentence of this.#cluster.brokenInvariants) this.#wrong(sentence)
+    return {
+      verdict: await checkHistoryFile(this.#history.path),
+      historyPath: this.#history.path,
+      operations: this.#operations,
+      faults: this.#faults,
+      startMs: this.#startMs,
+      gaps: this.#gaps.byKind(this.#episodes),
+      memory: new Map([...this.#memory].map(([id, watch]) => [id, watch.use])),
+      recoveries: this.#damagedDisks.recoveries,
+      trims,
+      groups,
+      wrongs: this.#wrongs,
+    }
+  }
+
+  /** Alternates faults and quiet periods until the time is up. No fault is active afterwards. */
+  async #inject(groupLoad: GroupLoad | undefined): Promise<void> {
+    const { faultsMs, say, durationMs, quietMs, kinds, diskShim } = this.#options
+    const startMs = performance.now()
+    this.#startMs = startMs
+    const episodes = schedule({
+      random: this.#random.fork('faults'),
+      ids: this.#cluster.ids,
+      durationMs,
+      quietMs,
+      kinds,
+      without: [
+        ...(diskShim === undefined ? DISK_KINDS : []),
+        ...(this.#options.brokers > REPLICAS ? [] : (['move-replicas'] as const)),
+        ...(this.#options.brokers < REPLICAS ? DAMAGE_KINDS : []),
+      ],
+    })
+    await pause(quietMs.min)
+    for (const episode of episodes) {
+      if (performance.now() - startMs > faultsMs) return
+      const faults = episode.faults.map((fault) => groupLoad?.aim(fault) ?? fault)
+      const atS = ((performance.now() - startMs) / 1_000).toFixed(1)
+      say(`${atS} s: ${faults.map(showFault).join(' and ')} for ${(episode.durationMs / 1_000).toFixed(1)} s`)
+      await this.#suffer({ ...episode, faults })
+      await pause(episode.quietMs)
+    }
+  }
+
+  async #suffer({ faults, durationMs }: Episode): Promise<void> {
+    const { partitions, say } = this.#options
+    const startMs = performance.now()
+    for (const { kind } of faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + 1)
+    const heals = await Promise.all(
+      faults.map((fault) =>
+        inflict(this.#cluster, fault, {
+          topic: TOPIC,
+          partitions,
+          damage: { damagedDisks: this.#damagedDisks, say },
+        }),
+      ),
+    )
+    await pause(durationMs)
+    await Promise.all(heals.map((heal) => heal()))
+    this.#episodes.push({ kinds: faults.map(({ kind }) => kind), startMs, endMs: performance.now() })
+  }
+
+  /** Waits until every damaged disk has recovered. */
+  async #untilWell(operator: Operator): Promise<void> {
+    await Promise.all(this.#cluster.ids.map((id) => this.#cluster.launch(id)))
+    await eventually(
+      () => {
+        if (operator.whyNotWell !== undefined) throw new Error(operator.whyNotWell)
+      },
+      { timeoutMs: HEAL_MS_MAX },
+    ).catch((error: unknown) =>
+      this.#wrong(`Disks did not recover within ${HEAL_MS_MAX} ms: ${String(error)}`),
+    )
+  }
+
+  /** Waits until all replicas are equal and all readers have caught up, then reads everything again. */
+  async #settle(
+    readers: readonly Reader[],
+    { replicas, trimmer }: { readonly replicas: number; readonly trimmer: Trimmer },
+  ): Promise<void> {
+    const { urls } = this.#cluster
+    this.#sampleMemory()
+    let highWatermarks: ReadonlyMap<number, number>
+    let begins: ReadonlyMap<number, number>
+    try {
+      highWatermarks = await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
+      const partitions = highWatermarks.keys()
+      begins = await untilEqualFirstOffsets(urls, TOPIC, { partitions, timeoutMs: HEAL_MS_MAX })
+      for (const [partition, begin] of begins) trimmer.observed(partition, begin)
+    } catch (error) {
+      this.#wrong(`Not healed within ${HEAL_MS_MAX} ms: ${String(error)}`)
+      return
+    }
+    await eventually(
+      () => {
+        const behind = readers.filter((reader) => !reader.hasReached(highWatermarks))
+        if (behind.length > 0) throw new Error(`${behind.map(({ name }) => name).join(', ')} stay behind.`)
+      },
+      { timeoutMs: HEAL_MS_MAX },
+    ).catch((error: unknown) => this.#wrong(String(error)))
+    const differences = await compareBrokers(urls, TOPIC, {
+      highWatermarks,
+      begins,
+      timeoutMs: HEAL_MS_MAX,
+      record: (operation) => this.#record(operation),
+    })
+    for (const difference of differences) this.#wrong(difference)
+  }
+
+  #record(operation: Operation): void {
+    this.#history.add(operation)
+    if (operation.type !== 'produce') return
+    this.#gaps.add(operation)
+    const counts = this.#operations.get(operation.producer) ?? { ok: 0, unknown: 0, failed: 0 }
+    this.#operations.set(operation.producer, counts)
+    counts[operation.outcome]++
+  }
+
+  #wrong(sentence: string): void {
+    if (this.#wrongs.length < WRONGS_MAX) this.#wrongs.push(sentence)
+    this.#options.say(`WRONG: ${sentence}`)
+  }
+
+  #sampleMemory(): void {
+    for (const id of this.#cluster.ids) {
+      const sample = this.#cluster.memoryOf(id)
+      if (sample === undefined) continue
+      const watch = this.#memory.get(id) ?? new MemoryWatch()
+      this.#memory.set(id, watch)
+      watch.add({ ...sample, atMs: performance.now() })
+    }
+  }
+}

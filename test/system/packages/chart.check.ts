@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { TestContext } from 'node:test'
+import { parseAllDocuments } from 'yaml'
+import { buildHelmChart } from '../../../packaging/helm-chart.ts'
+import { runProgram } from '../../../packaging/programs.ts'
+import { budgetWithin } from '../../../src/broker/config/memory.ts'
+import { installedProgram } from '../outside/prepare.ts'
+import { within } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { assertCleanStop, assertClosedAndWorking, fetchCommand } from './closed-cluster.ts'
+import { Containers, standInImage } from './containers.ts'
+import { variablesOf, volumeFolder, type Data, type PodSpec } from './pod.ts'
+import { PATIENCE_MS } from './processes.ts'
+import { check, pythonTool } from './tools.ts'
+
+/** The parts of the rendered objects that the checks need. */
+interface Resource extends Data {
+  readonly spec: {
+    readonly serviceName: string
+    readonly selector: { readonly matchLabels: object }
+    readonly template: { readonly metadata: { readonly labels: object }; readonly spec: PodSpec }
+  }
+}
+
+const IMAGE = ['--set', 'image.repository=registry.example.org/synod']
+const DIGEST = `sha256:${'0'.repeat(64)}`
+/** The values that charts usually pass to their pods unchanged. */
+const POD_VALUES = {
+  affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [] }, nodeAffinity: {} },
+  topologySpreadConstraints: [
+    { topologyKey: 'rack', maxSkew: 2, whenUnsatisfiable: 'DoNotSchedule', labelSelector: {} },
+  ],
+  nodeSelector: { disk: 'fast' },
+  tolerations: [{ key: 'dedicated', operator: 'Exists' }],
+  imagePullSecrets: [{ name: 'registry' }],
+  priorityClassName: 'high',
+  serviceAccountName: 'existing',
+}
+/** Takes the other branch of each condition in the templates. */
+const OTHER_VALUES = [
+  '--set-json',
+  JSON.stringify(POD_VALUES),
+  ...[
+    `replicas=5,oneBrokerPerNode=false,storage.className=fast,podAnnotations.team=a,podLabels.team=b,image.digest=${DIGEST}`,
+    'clusterSecret.existingSecret=mine,tls.existingSecret=issued,service.type=LoadBalancer,settings.logLevel=warn',
+    'zoneFromNode=true,podSecurityContext.runAsUser=7,securityContext.runAsGroup=8,extraEnv[0].name=TZ,extraEnv[0].value=UTC',
+    'extraVolumes[0].name=more,extraVolumes[0].secret.secretName=more,extraVolumeMounts[0].name=more,extraVolumeMounts[0].mountPath=/more',
+    'extraContainers[0].name=side,extraInitContainers[0].name=first,service.loadBalancerSourceRanges[0]=10.0.0.0/8',
+  ].flatMap((values) => ['--set', values]),
+]
+
+const helm = (...args: string[]): string => runProgram(installedProgram('helm'), args)
+const render = (t: TestContext, ...values: string[]): string =>
+  helm('template', 'log', buildHelmChart(tempDir(t)), '--namespace', 'shop', ...values)
+const resourcesOf = (t: TestContext, ...values: string[]): Resource[] =>
+  parseAllDocuments(render(t, ...IMAGE, ...values)).map((document) => document.toJS() as Resource)
+
+check('Helm accepts the packaged chart, and rejects a missing image and misspelled values', (t) => {
+  helm('lint', '--strict', buildHelmChart(tempDir(t)), ...IMAGE)
+  assert.throws(() => render(t), /Set image\.repository/)
+  assert.throws(() => render(t, ...IMAGE, '--set', 'tls.existingSecrets=issued'), /existingSecrets/)
+})
+
+check('the usual values reach the pods, and the PodMonitor selects them', (t) => {
+  const resources = resourcesOf(t, ...OTHER_VALUES, '--set', 'podMonitor.enabled=true')
+  const specOf = (wanted: string) => resources.find(({ kind }) => kind === wanted)!.spec
+  const { selector, template } = specOf('StatefulSet')
+  assert.deepEqual({ ...template.spec, ...POD_VALUES }, template.spec)
+  const texts = [
+    `synod@${DIGEST}`,
+    '"team":"a"',
+    '"team":"b"',
+    '"runAsUser":7',
+    '"runAsGroup":8',
+    '"TZ"',
+    '"/more"',
+  ]
+  for (const text of [...texts, '"secretName":"more"', '"side"', '"first"'])
+    assert.ok(JSON.stringify(template).includes(text), text)
+  assert.deepEqual(specOf('PodMonitor').selector, selector)
+  const jobLabels = specOf('Job').template.metadata.labels
+  assert.notDeepEqual({ ...jobLabels, ...selector.matchLabels }, jobLabels, 'The Job is no broker.')
+})
+
+check("the setting memory follows the pod's limit, and may not exceed it", (t) => {
+  const memoryWith = (values: string) => /memory: (\w+B)$/m.exec(render(t, ...IMAGE, '--set', values))?.[1]
+  assert.equal(memoryWith('resources.limits.memory=2.5Gi'), `${budgetWithin(2.5 * 2 ** 30) / 2 ** 20}MiB`)
+  assert.equal(memoryWith('resources.limits.memory=1000000000'), `${budgetWithin(1e9) / 2 ** 20}MiB`)
+  assert.equal(memoryWith('settings.memory=1GiB'), '1GiB')
+  assert.equal(memoryWith('resources.limits=null,settings.memory=4GiB'), '4GiB')
+  assert.throws(() => memoryWith('settings.memory=2GiB'), /settings.memory is 2GiB, but only 1024MiB fit/)
+  assert.throws(() => memoryWith('resources.limits.memory=100M'), /needs at least 160Mi/)
+})
+
+check('the rendered objects match the schemas of Kubernetes', (t) => {
+  const file = join(tempDir(t), 'objects.yaml')
+  const validate = (text: string) => {
+    writeFileSync(file, text)
+    const args = ['--strict', '--quiet', '--kubernetes-version', '1.31', file]
+    const { status, stdout } = spawnSync(pythonTool('kubernetes-validate'), args, { encoding: 'utf8' })
+    return { status, stdout }
+  }
+  const objects = `${render(t, ...IMAGE)}\n${render(t, ...IMAGE, ...OTHER_VALUES)}\n`
+  assert.deepEqual(validate(objects), { status: 0, stdout: '' })
+  assert.notEqual(validate(objects.replace('podManagementPolicy', 'podPolicy')).status, 0)
+})
+
+check(
+  "the chart's pods form a closed cluster, and the command in its notes prints the first key",
+  async (t) => {
+    const resources = resourcesOf(t)
+    const { metadata, spec } = resources.find(({ kind }) => kind === 'StatefulSet')!
+    const container = spec.template.spec.containers[0]!
+    const { args, ports, readinessProbe, volumeMounts } = container
+    const ids = ['1', '2', '3']
+    const nameOf = (id: string): string => `${metadata.name}-${id}.${spec.serviceName}.shop.svc`
+    const hosts = new Map(ids.map((id) => [id, [nameOf(id), ...(id === '2' ? ['log.shop.svc'] : [])]]))
+    const containers = await Containers.open(t, standInImage(t), hosts)
+
+    const projected = volumeFolder(t, spec.template.spec.volumes[0]!, resources)
+    const claims = new Map(ids.map((id) => [id, volumeFolder(t, { name: 'data' }, [])]))
+    const run = (id: string, command: readonly string[], more: Record<string, string> = {}) => {
+      const variables = variablesOf(container, { labels: { 'apps.kubernetes.io/pod-index': id } }, resources)
+      const mounts = volumeMounts.map(({ name, mountPath, readOnly }) => {
+        return {
+          source: name === 'data' ? claims.get(id)! : projected,
+          target: mountPath,
+          isReadOnly: readOnly === true,
+        }
+      })
+      return containers.start({
+        host: id,
+        command,
+        env: { ...variables, ...more },
+        mounts,
+      })
+    }
+
+    const pods = ids.map((id) => run(id, ['synod', ...args]))
+    const { path, port } = readinessProbe!.httpGet
+    const probed = ports.find(({ name }) => name === port)?.containerPort
+    for (const [index, id] of ids.entries()) {
+      await within(PATIENCE_MS, async () => {
+        const probe = run('1', fetchCommand(`http://${nameOf(id)}:${probed}${path}`))
+        await probe.ended
+        assert.match(probe.out(), /^200 /, pods[index]!.err())
+      })
+    }
+
+    const notes = readFileSync('packaging/helm/synod/templates/NOTES.txt', 'utf8')
+    const firstKey = /-- (synod key create .*) >/.exec(notes)![1]!.split(' ')
+    const client = (command: readonly string[]) =>
+      run('1', command, { NODE_EXTRA_CA_CERTS: '/etc/synod/ca.crt' })
+    await assertClosedAndWorking(client, ['https://log.shop.svc:8080', `https://${nameOf('3')}:8080`], () =>
+      run('1', firstKey),
+    )
+    await assertCleanStop(pods)
+  },
+)

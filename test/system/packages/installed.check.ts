@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict'
+import { cpSync, realpathSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { buildDebianPackage } from '../../../packaging/debian-package.ts'
+import { NODE_VERSION, THIS_ARCHITECTURE } from '../../../packaging/node-runtime.ts'
+import { buildNpmPackage } from '../../../packaging/npm-package.ts'
+import { runProgram } from '../../../packaging/programs.ts'
+import { installedProgram } from '../outside/prepare.ts'
+import { within } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { checkComposeProject } from './compose-project.ts'
+import { USER_ID } from './containers.ts'
+import { bootDebian, freshDebian } from './debian-machine.ts'
+import { outputOf, PATIENCE_MS, start } from './processes.ts'
+import { check, nodeProgram } from './tools.ts'
+
+check(
+  'the .deb installs on Debian, runs under systemd, survives an upgrade and keeps the data when purged',
+  async (t) => {
+    const root = await freshDebian(t)
+    const out = tempDir(t)
+    const deb = buildDebianPackage(buildNpmPackage(out), out, {
+      architecture: THIS_ARCHITECTURE,
+      compression: 'none',
+    })
+    cpSync(deb, join(root, 'synod.deb'))
+    const machine = await bootDebian(root, (command) => start(t, [...command, '--private-network']))
+    const shell = (script: string): Promise<string> => outputOf(start(t, [...machine.shell, script]))
+    const soon = (script: string): Promise<string> => within(PATIENCE_MS, () => shell(script))
+    const property = async (name: string): Promise<string> =>
+      (await shell(`systemctl show --value -p ${name} synod`)).trim()
+
+    try {
+      assert.match(await shell('apt-get install --yes /synod.deb'), /systemctl enable --now synod/)
+      assert.equal(await property('ActiveState'), 'inactive')
+      await shell('systemctl enable --now synod')
+      await soon('curl --fail localhost:8080/readyz')
+      const key = (await shell('synod key create ops --grant admin --config /etc/synod/broker.yaml')).trim()
+      const curl = `curl --fail -H 'Authorization: Bearer ${key}' localhost:8080/v1/topics/orders`
+      await shell(`SYNOD_KEY=${key} synod topic create orders && ${curl}/records -d hello`)
+      assert.equal(await shell(`curl -o /dev/null -w '%{http_code}' localhost:8080/v1/topics`), '401')
+
+      const pid = await property('MainPID')
+      assert.match(
+        await shell(`stat -c %U /proc/${pid}; cat /proc/${pid}/status`),
+        /^synod\n[^]*NoNewPrivs:\t1\nSeccomp:\t2/,
+      )
+      assert.match(await shell(`cat /proc/${pid}/cmdline`), /--max-semi-space-size/)
+
+      const settings = 'cat /etc/synod/secret /etc/synod/broker.yaml'
+      const before = await shell(`echo 'logLevel: warn' >> /etc/synod/broker.yaml; ${settings}`)
+      assert.match(await shell('dpkg --install /synod.deb'), /systemctl restart synod/)
+      assert.deepEqual([await shell(settings), await property('MainPID')], [before, pid])
+      await shell('systemctl stop synod')
+      assert.equal(await property('Result'), 'success')
+      await shell('systemctl start synod')
+      assert.match(await soon(`${curl}/partitions/0/records/0`), /hello/)
+
+      await shell('apt-get purge --yes synod')
+      assert.equal(await property('ActiveState'), 'inactive')
+      await shell(
+        'test -f /var/lib/synod/store.json && test ! -e /etc/synod/secret && test ! -e /usr/lib/synod',
+      )
+    } finally {
+      await machine.stop()
+    }
+  },
+)
+
+check('buildah builds the Dockerfile, and the image runs the services of compose.yaml', async (t) => {
+  const base = await freshDebian(t)
+  const storage = ['--root', tempDir(t), '--runroot', tempDir(t), '--storage-driver', 'vfs']
+  const buildah = async (...args: string[]): Promise<string> =>
+    (await outputOf(start(t, [installedProgram('buildah'), ...storage, ...args]))).trim()
+
+  // No registry is needed if Debian, Node and npm replace the official Node image.
+  cpSync(nodeProgram(NODE_VERSION), join(base, 'usr/local/bin/node'))
+  const npm = dirname(dirname(realpathSync(runProgram('sh', ['-c', 'command -v npm']))))
+  runProgram('cp', ['--archive', npm, join(base, 'usr/local/lib/npm')])
+  runProgram('ln', ['-s', '../lib/npm/bin/npm-cli.js', join(base, 'usr/local/bin/npm')])
+  const extraCertificates = process.env['NODE_EXTRA_CA_CERTS']
+  if (extraCertificates !== undefined)
+    cpSync(extraCertificates, join(base, 'etc/npm-ca.pem'), { dereference: true })
+  const path = '/usr/local/bin:/usr/sbin:/usr/bin'
+  const variables = [
+    `PATH=${path}`,
+    `npm_config_registry=${runProgram('npm', ['config', 'get', 'registry'])}`,
+    ...(extraCertificates === undefined ? [] : ['NODE_EXTRA_CA_CERTS=/etc/npm-ca.pem']),
+  ]
+  const scratch = await buildah('from', 'scratch')
+  await buildah('copy', scratch, base, '/')
+  await buildah('config', ...variables.flatMap((variable) => ['--env', variable]), scratch)
+  await buildah('commit', '--rm', scratch, 'localhost/base')
+
+  await buildah(
+    'build',
+    '--isolation=chroot',
+    '--pull-never',
+    '--build-arg=NODE_IMAGE=localhost/base',
+    '--tag=synod',
+    '.',
+  )
+  const {
+    OCIv1: { config },
+  } = JSON.parse(await buildah('inspect', '--type=image', 'synod')) as {
+    OCIv1: { config: { User: string; Entrypoint: string[]; Cmd: string[] } }
+  }
+  assert.equal(config.User, `${USER_ID}:${USER_ID}`)
+  const root = await buildah('mount', await buildah('from', '--pull-never', 'synod'))
+  assert.equal(
+    runProgram('stat', ['-c', '%u', join(root, 'data'), join(root, 'etc/synod')]),
+    `${USER_ID}\n${USER_ID}`,
+  )
+  await checkComposeProject(t, { root, mounts: [], path, entrypoint: config.Entrypoint, command: config.Cmd })
+})

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { readFileSync, statSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { test } from 'node:test'
+import { NODE_VERSION } from '../../../packaging/node-runtime.ts'
+import { buildNpmPackage } from '../../../packaging/npm-package.ts'
+import { runProgram } from '../../../packaging/programs.ts'
+import { EXIT } from '../../../src/cli/exit-codes.ts'
+import type { DevBroker } from '../../support/dev-cluster.ts'
+import { within } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { assertMemoryOptions, outputOf, PATIENCE_MS, printed, start } from './processes.ts'
+import { check, nodeProgram } from './tools.ts'
+
+const PACKED_BYTES_MAX = 3_000_000
+const FILES_MAX = 80
+
+test('the tarball is small, has no dependencies and no scripts, and names the licences', (t) => {
+  const folder = tempDir(t)
+  const tarball = buildNpmPackage(folder)
+  const files = runProgram('tar', ['-tzf', tarball]).split('\n')
+  t.diagnostic(`${files.length} files, ${statSync(tarball).size} bytes`)
+  assert.ok(files.length <= FILES_MAX && statSync(tarball).size < PACKED_BYTES_MAX)
+
+  const text = (name: string): string => runProgram('tar', ['-xzOf', tarball, `package/${name}`])
+  assert.doesNotMatch(
+    Object.keys(JSON.parse(text('package.json')) as object).join(),
+    /dependencies|scripts|private/i,
+  )
+  // npm would compile a package that has this file.
+  assert.ok(!files.includes('package/binding.gyp'))
+  const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as { dependencies: object }
+  const licences = text('LICENSES.txt')
+  for (const [name, version] of Object.entries(dependencies))
+    assert.ok(licences.includes(`\n${name} ${version} (`), name)
+  assert.match(licences, /The LevelDB Authors/)
+})
+
+test('a broker on an unsupported platform fails with one sentence', (t) => {
+  const pretend = `--import=data:text/javascript,Object.defineProperty(process,'arch',{value:'s390x'})`
+  const args = [pretend, 'dist/synod/main.js', 'serve', '--broker-id', '1', '--data-folder', tempDir(t)]
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  assert.match(stderr, /^synod: Brokers run on Linux .* does not load on \w+-s390x\.\n$/)
+  assert.equal(status, EXIT.usage)
+})
+
+/** A terminal sends Ctrl-C to the whole process group. A supervisor signals only the process that it started. */
+const STOPS = {
+  'Ctrl-C': (pid: number) => process.kill(-pid, 'SIGINT'),
+  'SIGTERM to npx': (pid: number) => process.kill(pid, 'SIGTERM'),
+}
+
+for (const [version, stop] of [
+  ['20.19.0', 'SIGTERM to npx'],
+  [NODE_VERSION, 'Ctrl-C'],
+] as const) {
+  check(`on Node ${version}, npx synod dev stores a record, and ${stop} stops all brokers`, async (t) => {
+    const tarball = buildNpmPackage(tempDir(t))
+    const node = nodeProgram(version)
+    const cwd = tempDir(t)
+    // Offline and with an empty cache, npm can use nothing but the tarball.
+    const npmSettings = { npm_config_offline: 'true', npm_config_cache: tempDir(t) }
+    const env = { PATH: `${dirname(node)}:${process.env['PATH']}`, HOME: cwd, ...npmSettings }
+
+    const startedAtMs = performance.now()
+    const seconds = (): string => ((performance.now() - startedAtMs) / 1_000).toFixed(1)
+    await outputOf(start(t, ['npm', 'install', '--prefix', '.', tarball], { cwd, env }))
+    const installed = seconds()
+    const npx = start(t, ['npx', 'synod', 'dev', '--port', '0', '--json'], { cwd, env })
+    const [ready] = await printed(npx, /^\{"ready":true.*\}$/m)
+    const { brokers } = JSON.parse(ready) as { brokers: DevBroker[] }
+    const receipt = await fetch(`${brokers[0]!.url}/v1/topics/greetings/records`, {
+      method: 'POST',
+      body: 'hello',
+    })
+    assert.equal(receipt.status, 201)
+    t.diagnostic(`Node ${version}: installed after ${installed} s, first record after ${seconds()} s`)
+
+    await within(PATIENCE_MS, async () => {
+      const page = await fetch(`${brokers[2]!.url}/v1/topics/greetings/partitions/0/records?from=earliest`)
+      assert.match(await page.text(), /"text":"hello"/)
+    })
+    const document = await fetch(`${brokers[1]!.url}/openapi.yaml`)
+    assert.equal(await document.text(), readFileSync('openapi/openapi.yaml', 'utf8'))
+    for (const { pid } of brokers) assertMemoryOptions(pid)
+
+    STOPS[stop](npx.pid)
+    await printed(npx, /"event":"stopped"/)
+    await npx.ended
+    for (const { id, pid } of brokers) {
+      assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
+      assert.match(readFileSync(join(cwd, `data/broker-${id}.log`), 'utf8'), /The broker has stopped/)
+    }
+  })
+}

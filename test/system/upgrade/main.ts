@@ -1,0 +1,30 @@
+/** `npm run record-data -- NAME` records a data folder and a metadata log of this version, for all later versions to read. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { launchBroker } from '../../support/served-broker.ts'
+import { replaySteps, SAMPLE_LOG } from './metadata-log.ts'
+import { contents, fill, RECORDINGS } from './recording.ts'
+
+const [name] = process.argv.slice(2)
+assert.ok(name !== undefined, 'Name the recording: npm run record-data -- 0.2.0')
+const steps = replaySteps(SAMPLE_LOG).map((step) => `${JSON.stringify(step)}\n`)
+writeFileSync(join(RECORDINGS, `${name}.ndjson`), steps.join(''), { flag: 'wx' })
+const folder = mkdtempSync(join(tmpdir(), 'synod-recording-'))
+const broker = await launchBroker(folder)
+try {
+  await fill(broker.url)
+  writeFileSync(
+    join(RECORDINGS, `${name}.json`),
+    `${JSON.stringify(await contents(broker.url), null, 2)}\n`,
+    { flag: 'wx' },
+  )
+  await broker.stop()
+  execFileSync('tar', ['-czf', join(RECORDINGS, `${name}.tgz`), '--exclude=LOG*', '-C', folder, '.'])
+} finally {
+  await broker.stop()
+  rmSync(folder, { recursive: true })
+}

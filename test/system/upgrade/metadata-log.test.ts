@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+
+import { COMMANDS } from '../../../src/services/metadata/machine/commands.ts'
+import { decodeRow } from '../../../src/services/metadata/machine/metadata-codec.ts'
+import { replaySteps, SAMPLE_LOG, type Step } from './metadata-log.ts'
+import { RECORDINGS } from './recording.ts'
+
+/** The rows as this version reads them, with defaults for newer fields. */
+function decoded({ rows }: Step): unknown[] {
+  return rows.map(([key, value]) => [
+    key,
+    value && decodeRow({ key: Buffer.from(key, 'hex'), value: Buffer.from(JSON.stringify(value)) }),
+  ])
+}
+
+const logs = readdirSync(RECORDINGS).filter((file) => file.endsWith('.ndjson'))
+assert.ok(logs.length > 0)
+
+for (const file of logs)
+  test(`each command of ${file} changes the same rows as when it was recorded`, () => {
+    const steps = readFileSync(join(RECORDINGS, file), 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Step)
+    assert.deepEqual(replaySteps(steps.map(({ command }) => command)).map(decoded), steps.map(decoded))
+  })
+
+test('the next recording covers every kind of command', () => {
+  const effective = replaySteps(SAMPLE_LOG).filter(({ rows }) => rows.length > 0)
+  assert.deepEqual(
+    new Set(effective.map(({ command }) => command.kind)),
+    new Set(COMMANDS.map(({ kind }) => kind)),
+  )
+})

@@ -1,0 +1,108 @@
+import type { Command } from '../../../src/services/metadata/machine/commands.ts'
+import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
+import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
+import { brokerInfo, commandAt, createTopic, formed } from '../../services/metadata/command-arbitrary.ts'
+
+const store = 'f'.repeat(32)
+const start = (requestId: string, wish: object) => ({
+  kind: 'startOperation',
+  requestId,
+  startedAtMs: 1,
+  wish,
+})
+
+const KEY = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'ops', createdAtMs: 6 }
+const BY_KEY = { principal: `key:${KEY.id}`, keyId: KEY.id }
+const ISSUER = { version: 'v1', rules: [{ claim: 'sub', value: 'ada', grants: ['admin'] }], blocked: [] }
+
+/** A log in which every kind of command changes the metadata. */
+export const SAMPLE_LOG = [
+  ...formed(4),
+  ...['a', 'b', 'c'].map((name) => createTopic({ name })),
+  {
+    kind: 'alterTopic',
+    name: 'a',
+    requestId: 'r1',
+    config: { closed: true },
+    addPartitions: { after: 1, replicas: [[2, 3, 1]] },
+  },
+  { kind: 'deleteTopic', name: 'b', topicId: 't2' },
+  start('r2', { kind: 'drain-broker', broker: 4 }),
+  { kind: 'endOperation', operation: 'op1', state: 'done', atMs: 2 },
+  { kind: 'activateBroker', broker: 4 },
+  start('r3', { kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target: [4, 2, 3] }),
+  { kind: 'switchReplicas', operation: 'op2', group: 1 },
+  { kind: 'recordConfiguration', group: 1, number: 2, replicas: [4, 2, 3], atMs: 3 },
+  start('r4', { kind: 'remove-broker', broker: 1, isForced: false }),
+  { kind: 'changeReplicas', operation: 'op3', group: 3, configuration: 1, target: [4, 2, 3] },
+  { kind: 'abandonChange', operation: 'op3', group: 3 },
+  { kind: 'cancelOperation', operation: 'op3', atMs: 4 },
+  { kind: 'replaceStore', broker: 2, store },
+  start('r5', { kind: 'replace-store', broker: 2, store }),
+  {
+    kind: 'recoverUnsafely',
+    requestId: 'r6',
+    broker: 3,
+    store,
+    groups: [{ group: 4, configuration: 1_001 }],
+    groupCount: 1,
+    note: 'n',
+    isLast: true,
+    atMs: 5,
+  },
+  ...[1, 2, 3, 4].map((id) => ({
+    kind: 'registerBroker',
+    broker: brokerInfo(id, { levels: SUPPORTED_LEVELS }),
+  })),
+  { kind: 'raiseLevel', level: SUPPORTED_LEVELS.max },
+  {
+    kind: 'createKey',
+    key: { ...KEY, grants: ['admin'], limits: { streams: 5 } },
+    by: { principal: 'anonymous' },
+  },
+  { ...createTopic({ name: 'd' }), by: { ...BY_KEY, partitionsMax: 9 } },
+  { kind: 'alterKey', id: KEY.id, change: { limits: { streams: null }, expiresAtMs: 9 }, by: BY_KEY },
+  { kind: 'alterKey', id: 'anonymous', change: { grants: ['read:a'] }, by: BY_KEY },
+  { kind: 'putIssuer', issuer: { ...ISSUER, kind: 'certificate', name: 'machines' }, by: BY_KEY },
+  {
+    kind: 'putIssuer',
+    issuer: {
+      ...ISSUER,
+      kind: 'jwt',
+      name: 'corp',
+      issuer: 'https://id.example',
+      audience: 'synod',
+      algorithms: ['ES256'],
+    },
+    by: BY_KEY,
+  },
+  { kind: 'deleteIssuer', name: 'machines', ifVersion: 'v1', by: BY_KEY },
+  { kind: 'renameCluster', name: 'prod-eu' },
+  {
+    kind: 'revokeKey',
+    id: KEY.id,
+    by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
+  },
+] as readonly Command[]
+
+/** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */
+export interface Step {
+  readonly command: Command
+  readonly rows: readonly (readonly [string, unknown])[]
+}
+
+export function replaySteps(log: readonly Command[], metadata = new Metadata()): Step[] {
+  return log.map((command, index) => {
+    metadata.apply(commandAt(index + 1, command))
+    const rows = metadata
+      .takeRows()
+      .map(
+        ({ key, value }) =>
+          [
+            Buffer.from(key).toString('hex'),
+            value === undefined ? null : (JSON.parse(Buffer.from(value).toString()) as unknown),
+          ] as const,
+      )
+    return { command, rows }
+  })
+}
