@@ -160,7 +160,7 @@ func (a *access) set(credential string) error {
 }
 
 // credential returns the key or token to send, or nil. It asks for a new token if the current one is expired, which
-// may be nil. Errors are *NoAnswer.
+// may be nil. Errors are *NoResponse.
 func (a *access) credential(ctx context.Context, expired *string) (*string, error) {
 	if current := a.current.Load(); current != expired || a.ask == nil {
 		return current, nil
@@ -168,7 +168,7 @@ func (a *access) credential(ctx context.Context, expired *string) (*string, erro
 	ctx, cancel := context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
 	if err := a.replace(ctx, expired); err != nil {
-		return nil, &NoAnswer{Detail: "The token function failed.", Cause: err}
+		return nil, &NoResponse{Detail: "The token function failed.", Cause: err}
 	}
 	return a.current.Load(), nil
 }

@@ -76,7 +76,7 @@ func (b *brokers) moveOn(from int64) {
 }
 
 // Do returns a response that is neither an error nor a redirect. Its body is buffered unless it is a stream. Errors are *Problem or
-// *NoAnswer. It retries if the broker marks the error as retryable, or if there was no response and the request is
+// *NoResponse. It retries if the broker marks the error as retryable, or if there was no response and the request is
 // idempotent.
 func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	ctx := request.Context()
@@ -143,7 +143,7 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 	case b.room <- struct{}{}:
 		defer func() { <-b.room }()
 	case <-ctx.Done():
-		return nil, noAnswer(request, target, false, ctx.Err())
+		return nil, noResponse(request, target, false, ctx.Err())
 	}
 	var isConnected atomic.Bool
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) }}
@@ -168,7 +168,7 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 	response, err := b.http.Do(attempt)
 	if err != nil {
 		cancel()
-		return nil, noAnswer(request, target, isConnected.Load(), err)
+		return nil, noResponse(request, target, isConnected.Load(), err)
 	}
 	if !isFailure(response) && isStream(response) {
 		response.Body = &stream{response.Body, cancel}
@@ -179,13 +179,13 @@ func (b *brokers) try(request *http.Request, credential *string, target *url.URL
 	if isFailure(response) {
 		body, err := io.ReadAll(io.LimitReader(response.Body, problemBytesMax))
 		if err != nil {
-			return nil, noAnswer(request, target, true, err)
+			return nil, noResponse(request, target, true, err)
 		}
 		return nil, problemOf(response.StatusCode, body, attempt.URL.Redacted())
 	}
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return nil, noAnswer(request, target, true, err)
+		return nil, noResponse(request, target, true, err)
 	}
 	response.Body = io.NopCloser(bytes.NewReader(body))
 	return response, nil
@@ -221,7 +221,7 @@ func addressedTo(target, asked *url.URL) *url.URL {
 	return &addressed
 }
 
-func noAnswer(request *http.Request, target *url.URL, wasSent bool, cause error) *NoAnswer {
+func noResponse(request *http.Request, target *url.URL, wasSent bool, cause error) *NoResponse {
 	// The caller's cancellation is more informative than the connection error.
 	if err := request.Context().Err(); err != nil {
 		cause = err
@@ -229,7 +229,7 @@ func noAnswer(request *http.Request, target *url.URL, wasSent bool, cause error)
 		cause = errors.New("timed out")
 	}
 	if wasSent {
-		return &NoAnswer{Detail: fmt.Sprintf("%s did not answer.", target.Redacted()), WasSent: true, Cause: cause}
+		return &NoResponse{Detail: fmt.Sprintf("%s did not answer.", target.Redacted()), WasSent: true, Cause: cause}
 	}
-	return &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", target.Redacted()), Cause: cause}
+	return &NoResponse{Detail: fmt.Sprintf("%s cannot be reached.", target.Redacted()), Cause: cause}
 }

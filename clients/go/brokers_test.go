@@ -64,8 +64,8 @@ func TestAProduceIsSentAgainWithTheSameKeyAfterAConnectionThatBroke(t *testing.T
 func TestACallThatMayNotBeSentTwiceIsNotSentAgainAfterAConnectionThatBroke(t *testing.T) {
 	url, count := answering(t, func(int64, string) (int, string) { return 0, "" })
 	_, err := clientOf(t, url).API().DrainBrokerWithResponse(t.Context(), "a")
-	var noAnswer *NoAnswer
-	if !errors.As(err, &noAnswer) || !noAnswer.WasSent || count.Load() != 1 {
+	var noResponse *NoResponse
+	if !errors.As(err, &noResponse) || !noResponse.WasSent || count.Load() != 1 {
 		t.Fatalf("%v after %d", err, count.Load())
 	}
 }
@@ -81,7 +81,7 @@ func TestNothingIsSentAgainBehindTheBackOfTheClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := client.Produce(WithTriesMax(t.Context(), 1), "t", records, ProduceOptions{})
-	var silence *NoAnswer
+	var silence *NoResponse
 	if !errors.As(err, &silence) || !silence.WasSent || count.Load() != 2 {
 		t.Fatalf("%v %d", err, count.Load())
 	}
@@ -140,7 +140,7 @@ func TestAPageOfAProxyIsAProblemWithItsStatus(t *testing.T) {
 	url, _ := answering(t, func(int64, string) (int, string) { return 502, "<h1>Bad gateway</h1>" })
 	_, err := clientOf(t, url).API().GetClusterWithResponse(WithTriesMax(t.Context(), 1))
 	var problem *Problem
-	if !errors.As(err, &problem) || problem.Status != 502 || problem.Code != CodeUnexpectedAnswer {
+	if !errors.As(err, &problem) || problem.Status != 502 || problem.Code != CodeUnexpectedResponse {
 		t.Fatal(err)
 	}
 }

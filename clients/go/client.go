@@ -24,7 +24,7 @@ import (
 // Client talks to the brokers of a cluster. It is safe for concurrent use.
 //
 // Calls retry and fail over while that is safe and useful. Then they fail with a *Problem (an error from a broker) or a
-// *NoAnswer. Without a deadline in the context, they give up after 30 seconds.
+// *NoResponse. Without a deadline in the context, they give up after 30 seconds.
 type Client struct {
 	http    *http.Client
 	access  *access
@@ -98,7 +98,7 @@ type ProduceOptions struct {
 }
 
 // Produce stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries
-// store nothing twice. After a *Problem with SideEffectsPossible, or a *NoAnswer that WasSent, the records may have been
+// store nothing twice. After a *Problem with SideEffectsPossible, or a *NoResponse that WasSent, the records may have been
 // stored: call again with the same IdempotencyKey before it expires (10 minutes by default).
 func (c *Client) Produce(
 	ctx context.Context, topic string, records []NewRecord, options ProduceOptions,
@@ -260,7 +260,7 @@ func decode(response *http.Response, err error, into any) error {
 	}
 	defer response.Body.Close()
 	if err := json.NewDecoder(response.Body).Decode(into); err != nil {
-		return &NoAnswer{Detail: fmt.Sprintf("The response with %s is invalid.", response.Status), WasSent: true, Cause: err}
+		return &NoResponse{Detail: fmt.Sprintf("The response with %s is invalid.", response.Status), WasSent: true, Cause: err}
 	}
 	return nil
 }

@@ -34,27 +34,27 @@ func (p *Problem) RetryAfter() time.Duration {
 	return time.Duration(*p.RetryAfterMs) * time.Millisecond
 }
 
-// NoAnswer means that no broker responded, or that the connection broke first.
-type NoAnswer struct {
+// NoResponse means that no broker responded, or that the connection broke first.
+type NoResponse struct {
 	Detail string
 	// WasSent reports whether the request may have reached a broker and been executed.
 	WasSent bool
 	Cause   error
 }
 
-func (n *NoAnswer) Error() string {
+func (n *NoResponse) Error() string {
 	if n.Cause == nil {
 		return n.Detail
 	}
 	return fmt.Sprintf("%s %v", n.Detail, n.Cause)
 }
 
-func (n *NoAnswer) Unwrap() error {
+func (n *NoResponse) Unwrap() error {
 	return n.Cause
 }
 
-// CodeUnexpectedAnswer marks a response that did not come from a broker.
-const CodeUnexpectedAnswer generated.ErrorCode = "unexpected-answer"
+// CodeUnexpectedResponse marks a response that did not come from a broker.
+const CodeUnexpectedResponse generated.ErrorCode = "unexpected-response"
 
 // problemOf parses an error response from a broker or a proxy.
 func problemOf(status int, body []byte, address string) *Problem {
@@ -66,7 +66,7 @@ func problemOf(status int, body []byte, address string) *Problem {
 	isPassing := status == http.StatusBadGateway || status == http.StatusServiceUnavailable ||
 		status == http.StatusGatewayTimeout
 	return &Problem{generated.Problem{
-		Code:        CodeUnexpectedAnswer,
+		Code:        CodeUnexpectedResponse,
 		Status:      status,
 		Title:       "The response is not from a broker",
 		Detail:      fmt.Sprintf("%s answered %d.", address, status),

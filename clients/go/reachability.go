@@ -67,7 +67,7 @@ func (r *reachability) log() *slog.Logger {
 // isUnreachable reports whether nothing answered, or only a proxy in front of the broker did.
 func isUnreachable(err error) bool {
 	if problem, ok := err.(*Problem); ok {
-		return problem.Code == CodeUnexpectedAnswer
+		return problem.Code == CodeUnexpectedResponse
 	}
 	return err != nil
 }

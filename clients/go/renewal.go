@@ -19,7 +19,7 @@ func (s *session) keepAccess(frame *serverFrame, end error) error {
 		return nil
 	case s.brokers.access.canRenewAfter(end):
 		// The next handshake gets a new token, and ends the subscription if that does not help.
-		return &NoAnswer{Detail: "The token has expired.", WasSent: true}
+		return &NoResponse{Detail: "The token has expired.", WasSent: true}
 	}
 	return end
 }

@@ -19,7 +19,7 @@ func isUnclear(err error) bool {
 	switch err := err.(type) {
 	case *Problem:
 		return err.SideEffectsPossible()
-	case *NoAnswer:
+	case *NoResponse:
 		return err.WasSent
 	}
 	return true
@@ -37,7 +37,7 @@ func canBeSentAgain(request *http.Request, err error) bool {
 	case *Problem:
 		isWorthAnother := err.Retryable || err.Code == generated.ErrorCodeOutcomeUnknown
 		return isWorthAnother && (!err.SideEffectsPossible() || isHarmlessTwice(request))
-	case *NoAnswer:
+	case *NoResponse:
 		return !err.WasSent || isHarmlessTwice(request)
 	}
 	return false
@@ -61,7 +61,7 @@ func asUnclear(err error) error {
 	switch err := err.(type) {
 	case *Problem:
 		err.SideEffects = "possible"
-	case *NoAnswer:
+	case *NoResponse:
 		err.WasSent = true
 	}
 	return err

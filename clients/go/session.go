@@ -110,7 +110,7 @@ func (s *session) run(broker *url.URL, subscribe subscribeFrame) error {
 	return s.read(subscribe.Group != nil)
 }
 
-// dial fails with a *Problem if the handshake is rejected, and with a *NoAnswer if there is no response.
+// dial fails with a *Problem if the handshake is rejected, and with a *NoResponse if there is no response.
 func dial(ctx context.Context, httpClient *http.Client, broker *url.URL, credential *string) (*websocket.Conn, error) {
 	opening, stopOpening := context.WithTimeout(ctx, openTimeout)
 	defer stopOpening()
@@ -125,7 +125,7 @@ func dial(ctx context.Context, httpClient *http.Client, broker *url.URL, credent
 			body, _ := io.ReadAll(response.Body)
 			return nil, problemOf(response.StatusCode, body, broker.Redacted())
 		}
-		return nil, &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", broker.Redacted()), Cause: err}
+		return nil, &NoResponse{Detail: fmt.Sprintf("%s cannot be reached.", broker.Redacted()), Cause: err}
 	}
 	socket.SetReadLimit(messageBytesMax)
 	return socket, nil
@@ -179,7 +179,7 @@ func (s *session) send(frame any) error {
 	sending, cancel := context.WithTimeout(s.life, silenceMax)
 	defer cancel()
 	if err := s.socket.Load().Write(sending, websocket.MessageBinary, message); err != nil {
-		return &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
+		return &NoResponse{Detail: "The session broke.", WasSent: true, Cause: err}
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func (s *session) read(isGroup bool) error {
 		select {
 		case s.frames <- frame:
 		case <-s.life.Done():
-			return &NoAnswer{Detail: "The session was closed.", WasSent: true}
+			return &NoResponse{Detail: "The session was closed.", WasSent: true}
 		}
 	}
 }
@@ -215,12 +215,12 @@ func (s *session) readFrame() (*serverFrame, error) {
 		return nil, endOfSocket(err)
 	}
 	if kind != websocket.MessageBinary {
-		return nil, &NoAnswer{Detail: "Unexpected text message.", WasSent: true}
+		return nil, &NoResponse{Detail: "Unexpected text message.", WasSent: true}
 	}
 	frame, err := decodeFrame(message)
 	if err != nil {
 		// A malformed frame comes from a proxy or a faulty broker.
-		return nil, &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
+		return nil, &NoResponse{Detail: "The session broke.", WasSent: true, Cause: err}
 	}
 	return frame, nil
 }
@@ -229,10 +229,10 @@ func (s *session) readFrame() (*serverFrame, error) {
 func endOf(frame *serverFrame) error {
 	switch frame.Type {
 	case "goaway":
-		return &NoAnswer{Detail: "The broker stops.", WasSent: true}
+		return &NoResponse{Detail: "The broker stops.", WasSent: true}
 	case "error":
 		if frame.Problem == nil {
-			return &NoAnswer{Detail: "An error frame has no problem.", WasSent: true}
+			return &NoResponse{Detail: "An error frame has no problem.", WasSent: true}
 		}
 		return &Problem{*frame.Problem}
 	}
@@ -244,7 +244,7 @@ func endOfSocket(err error) error {
 	if code := websocket.CloseStatus(err); code >= 4500 && code <= 4599 {
 		return fmt.Errorf("the session ended permanently: %w", err)
 	}
-	return &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
+	return &NoResponse{Detail: "The session broke.", WasSent: true, Cause: err}
 }
 
 func trimmed(lostCount int64) *Problem {
@@ -265,6 +265,6 @@ func isPassing(err error) bool {
 	if errors.As(err, &problem) {
 		return problem.Retryable || problem.Status >= http.StatusInternalServerError
 	}
-	var noAnswer *NoAnswer
-	return errors.As(err, &noAnswer)
+	var noResponse *NoResponse
+	return errors.As(err, &noResponse)
 }

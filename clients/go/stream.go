@@ -25,7 +25,7 @@ type StreamOptions struct {
 }
 
 // Stream iterates over the existing records, and with Follow also new ones, over one HTTP connection with backpressure.
-// Unlike Subscribe, it does not reconnect (*NoAnswer). An error ends the iteration. The context's deadline applies to
+// Unlike Subscribe, it does not reconnect (*NoResponse). An error ends the iteration. The context's deadline applies to
 // the whole stream.
 func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions) iter.Seq2[Record, error] {
 	from, follow := options.From, generated.StreamTopicParamsFollow("false")
@@ -52,7 +52,7 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 			record, err := nextLine(lines)
 			if err == io.EOF {
 				if options.Follow {
-					yield(Record{}, &NoAnswer{Detail: "The stream was closed while following the topic.", WasSent: true})
+					yield(Record{}, &NoResponse{Detail: "The stream was closed while following the topic.", WasSent: true})
 				}
 				return
 			}
@@ -74,7 +74,7 @@ func nextLine(lines *bufio.Reader) (Record, error) {
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
-			return Record{}, &NoAnswer{Detail: "The stream broke.", WasSent: true, Cause: err}
+			return Record{}, &NoResponse{Detail: "The stream broke.", WasSent: true, Cause: err}
 		}
 		if line = bytes.TrimSpace(line); len(line) > 0 {
 			return recordOfLine(line)
@@ -101,5 +101,5 @@ func recordOfLine(line []byte) (Record, error) {
 		// For example, JSON that is nested too deeply for encoding/json.
 		return Record{}, undecodable(string(place[1]), string(place[2]), err)
 	}
-	return Record{}, &NoAnswer{Detail: "A line of the stream is not a record.", WasSent: true, Cause: err}
+	return Record{}, &NoResponse{Detail: "A line of the stream is not a record.", WasSent: true, Cause: err}
 }

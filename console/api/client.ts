@@ -61,7 +61,7 @@ async function fetchWhole(url: string, init: RequestInit): Promise<Response> {
 function noResponse(broker: string, isChange: boolean): SynodProblem {
   return new SynodProblem({
     ...problemIn(''),
-    code: 'unexpected-answer',
+    code: 'unexpected-response',
     title: `Broker ${broker} did not respond`,
     hint: 'Check that the brokers are running, and that this browser can reach them.',
     retryable: true,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesOf, createSynodClient, NoAnswer, SynodProblem, type SynodRecord } from '../../clients/typescript/src/client.ts'
+import { bytesOf, createSynodClient, NoResponse, SynodProblem, type SynodRecord } from '../../clients/typescript/src/client.ts'
 
 const URL_OF_NOBODY = 'http://127.0.0.1:1'
 const PROBLEM = {
@@ -55,13 +55,13 @@ test('a stream that fails yields the earlier records, then the error', async () 
   const ending = answering([new TextEncoder().encode(`${first}${JSON.stringify({ problem: PROBLEM })}\n`)])
   await assert.rejects(textsOf(ending.stream('t'), seen), (error) => error instanceof SynodProblem && error.code === 'no-leader')
   const broken = answering([new TextEncoder().encode(first)], true)
-  await assert.rejects(textsOf(broken.stream('t'), seen), NoAnswer)
+  await assert.rejects(textsOf(broken.stream('t'), seen), NoResponse)
   assert.deepEqual(seen, ['a', 'a'])
 })
 
 test('a stream that ends inside a line, or while following, does not look complete', async () => {
-  await assert.rejects(textsOf(answering([new TextEncoder().encode('{"topic":')]).stream('t')), NoAnswer)
-  await assert.rejects(textsOf(answering([]).stream('t', { follow: true })), NoAnswer)
+  await assert.rejects(textsOf(answering([new TextEncoder().encode('{"topic":')]).stream('t')), NoResponse)
+  await assert.rejects(textsOf(answering([]).stream('t', { follow: true })), NoResponse)
 })
 
 test('a wrong port is reported once on the console', async (t) => {

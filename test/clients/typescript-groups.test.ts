@@ -239,7 +239,7 @@ test('refuses every output that the broker could drop as a duplicate', async (t)
   const { client, started } = await worker(t, { fetch: () => Promise.resolve(Response.json({ results: [{}] }, { status })) })
   const from = started[0]!
   const produce = (topic: string, text: string) => client.produce(topic, [{ text }], { from })
-  await assert.rejects(produce('out', 'a'), /unexpected-answer/)
+  await assert.rejects(produce('out', 'a'), /unexpected-response/)
   status = 201
   await assert.rejects(produce('out', 'b'), /already has an output/)
   const retry = produce('out', 'a')

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 import {
   createSynodClient,
-  NoAnswer,
+  NoResponse,
   subscribe,
   SynodProblem,
   type SubscribeOptions,
@@ -361,7 +361,7 @@ test('does not retry permanent errors, and gives up after its timeout', async (t
   await assert.rejects(client.produce('closed', [{ text: 'x' }]), (error) => error instanceof SynodProblem && error.code === 'topic-closed')
   assert.equal(ports.log.appends.length, 1)
   await assert.rejects(client.produce('nowhere', [{ text: 'x' }]), { name: 'SynodProblem', message: /topic-not-found/ })
-  await assert.rejects(createSynodClient('http://127.0.0.1:1').produce('t', [{ text: 'x' }], { timeoutMs: 300 }), NoAnswer)
+  await assert.rejects(createSynodClient('http://127.0.0.1:1').produce('t', [{ text: 'x' }], { timeoutMs: 300 }), NoResponse)
 })
 
 test('reports possible side effects if an earlier attempt had an unknown outcome', async (t) => {
@@ -410,7 +410,7 @@ test('the next call begins at another broker when one did not answer within the 
       return fetch(input, init)
     },
   })
-  await assert.rejects(client.produce('t', [{ text: 'x' }], { timeoutMs: 1 }), NoAnswer)
+  await assert.rejects(client.produce('t', [{ text: 'x' }], { timeoutMs: 1 }), NoResponse)
   assert.equal((await client.produce('t', [{ text: 'x' }]))[0]?.offset, 0)
   assert.equal(askedCount, 2)
 })

@@ -5,7 +5,7 @@ from unittest import TestCase
 
 from talk import same
 
-from synod_client import NewRecord, NoAnswer, SynodClient, SynodProblem
+from synod_client import NewRecord, NoResponse, SynodClient, SynodProblem
 
 CLOSED_PORT = "http://localhost:2"
 expect = TestCase()
@@ -18,7 +18,7 @@ async def wrong_port(urls: list[str]) -> None:
             await anext(records)
     with expect.assertLogs("synod_client", "WARNING") as log:
         async with SynodClient(CLOSED_PORT) as client:
-            with expect.assertRaisesRegex(NoAnswer, "connection refused"):
+            with expect.assertRaisesRegex(NoResponse, "connection refused"):
                 await client.produce("t", [NewRecord.text("x")], tries_max=4)
         same(len(log.output), 1)
         async with SynodClient(CLOSED_PORT) as client, client.subscribe("t") as records:
@@ -31,7 +31,7 @@ async def wrong_port(urls: list[str]) -> None:
 
 async def broken_stream(stub_url: str) -> None:
     async with SynodClient(stub_url) as stub:
-        for topic, error in [("cut", NoAnswer), ("half-line", NoAnswer), ("problem", SynodProblem)]:
+        for topic, error in [("cut", NoResponse), ("half-line", NoResponse), ("problem", SynodProblem)]:
             with expect.assertRaises(error):
                 async for record in stub.stream(topic):
                     same(record.offset, 0)

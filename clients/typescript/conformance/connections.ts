@@ -37,10 +37,10 @@ async function brokenStream(stub: SynodClient): Promise<void> {
   const read = async (topic: string): Promise<void> => {
     for await (const { offset } of stub.stream(topic)) assert.equal(offset, 0)
   }
-  await assert.rejects(read('cut'), /NoAnswer/)
-  await assert.rejects(read('half-line'), /NoAnswer/)
+  await assert.rejects(read('cut'), /NoResponse/)
+  await assert.rejects(read('half-line'), /NoResponse/)
   // fetch discards unread data when the connection breaks, so the problem line may be lost.
-  await assert.rejects(read('problem'), /no-leader|NoAnswer/)
+  await assert.rejects(read('problem'), /no-leader|NoResponse/)
 }
 
 async function largeFrame(stub: SynodClient): Promise<void> {

@@ -1,4 +1,4 @@
-import { NoAnswer } from './problem.ts'
+import { NoResponse } from './problem.ts'
 import { reasonOf } from './reachability.ts'
 
 export interface AccessOptions {
@@ -60,7 +60,7 @@ export class Access {
     return this.#ask !== undefined
   }
 
-  /** The key or token to send. Rejects with NoAnswer. */
+  /** The key or token to send. Rejects with NoResponse. */
   async credential(): Promise<string | undefined> {
     const ask = this.#ask
     if (this.#current !== undefined || ask === undefined) return this.#current
@@ -82,7 +82,7 @@ async function askFor(ask: () => string | Promise<string>): Promise<string> {
   try {
     return checked(await Promise.race([ask(), timeout]))
   } catch (cause) {
-    throw new NoAnswer(`The token function failed: ${reasonOf(cause).replace(/\.$/, '')}.`, { cause })
+    throw new NoResponse(`The token function failed: ${reasonOf(cause).replace(/\.$/, '')}.`, { cause })
   } finally {
     clearTimeout(timer)
   }

@@ -1,5 +1,5 @@
 import type { Access } from './access.ts'
-import { isExpired, isUnreachable, NoAnswer, problemOf, SynodProblem } from './problem.ts'
+import { isExpired, isUnreachable, NoResponse, problemOf, SynodProblem } from './problem.ts'
 import { reasonOf, type Reachability } from './reachability.ts'
 
 const BACKOFF_FIRST_MS = 100
@@ -61,7 +61,7 @@ export class Brokers {
     if (this.current === from) this.#at = (this.#at + 1) % this.#urls.length
   }
 
-  /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoAnswer, or the signal's reason. */
+  /** The answer of a broker, with a status of success. Rejects with SynodProblem, NoResponse, or the signal's reason. */
   async request(request: BrokerRequest): Promise<Response> {
     // Any other path could change the host, which would then get the credentials.
     if (!request.path.startsWith('/')) throw new TypeError("A path must begin with '/', like /v1/topics.")
@@ -116,7 +116,7 @@ export class Brokers {
       if (!response.ok) throw await problemOf(response)
       if (request.bodyForm === 'stream') return response
       // The timeout also covers reading the body.
-      const body = response.status === 204 ? null : await response.arrayBuffer().catch(noAnswer(url))
+      const body = response.status === 204 ? null : await response.arrayBuffer().catch(noResponse(url))
       return new Response(body, { status: response.status, headers: response.headers })
     } finally {
       clearTimeout(timer)
@@ -135,7 +135,7 @@ export class Brokers {
       ...this.#access.trust,
       ...(body === undefined ? {} : { body }),
     }
-    return this.#fetch(url + path, init as RequestInit).catch(noAnswer(url))
+    return this.#fetch(url + path, init as RequestInit).catch(noResponse(url))
   }
 }
 
@@ -145,9 +145,9 @@ export function waitMsOf(path: string): number {
   return Math.min(WAIT_MS_MAX, Number(count) * (unit === 'ms' ? 1 : 1_000))
 }
 
-function noAnswer(url: string): (cause: unknown) => never {
+function noResponse(url: string): (cause: unknown) => never {
   return (cause) => {
-    throw new NoAnswer(`${url} did not answer: ${reasonOf(cause)}.`, { cause })
+    throw new NoResponse(`${url} did not answer: ${reasonOf(cause)}.`, { cause })
   }
 }
 
@@ -163,7 +163,7 @@ function asUnclear(error: unknown): unknown {
 
 /** Retries if the broker allows it, or if there was no response and the request is idempotent. */
 function mayRepeat(error: unknown, isRepeatable: boolean): boolean {
-  if (error instanceof NoAnswer) return isRepeatable
+  if (error instanceof NoResponse) return isRepeatable
   if (!(error instanceof SynodProblem)) return false
   const { retryable, code, sideEffects } = error.problem
   if (code === 'outcome-unknown' || sideEffects === 'possible')

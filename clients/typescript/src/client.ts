@@ -31,21 +31,21 @@ export { PermanentFailure } from './groups/failure.ts'
 export { LeaseLost, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
 export type * from './options.ts'
-export { NoAnswer, SynodProblem, type Problem } from './problem.ts'
+export { NoResponse, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
 export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type BatchOptions = Omit<EachBatchOptions, 'access'>
 export type SubscribeOptions = Omit<EachRecordOptions, 'access'>
 
-/** Calls reject with SynodProblem for an error from a broker, and with NoAnswer if no broker responded. */
+/** Calls reject with SynodProblem for an error from a broker, and with NoResponse if no broker responded. */
 export interface SynodClient {
   /** Creates the topic, or verifies that it exists with these settings. */
   createTopic(topic: string, spec?: TopicSpec, options?: CallOptions): Promise<void>
   /**
    * Stores up to 1,000 records and resolves with one receipt each, in order, once a majority has them on disk. Retries share
    * one idempotency key (remembered for 10 minutes by default), so they store nothing twice.
-   * After a SynodProblem whose `sideEffects` are 'possible', or NoAnswer, they may be stored.
+   * After a SynodProblem whose `sideEffects` are 'possible', or NoResponse, they may be stored.
    */
   produce(
     topic: string,

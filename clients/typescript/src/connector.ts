@@ -1,6 +1,6 @@
 import type { Access } from './access.ts'
 import { backoffMs, Brokers, isLimited, pause, retryAfterMsOf } from './brokers.ts'
-import { isExpired, isUnreachable, NoAnswer, SynodProblem } from './problem.ts'
+import { isExpired, isUnreachable, NoResponse, SynodProblem } from './problem.ts'
 import type { Reachability } from './reachability.ts'
 import { FrameSocket, type SessionEnd, type SocketListener, type WebSocketConstructor } from './socket.ts'
 
@@ -87,7 +87,7 @@ export class Connector {
 /** A subscriber retries transient errors indefinitely. */
 function isWorthAnother(error: unknown): boolean {
   return (
-    error instanceof NoAnswer ||
+    error instanceof NoResponse ||
     (error instanceof SynodProblem && (error.problem.retryable || error.problem.status >= 500))
   )
 }

@@ -29,8 +29,8 @@ export class SynodProblem extends Error {
 }
 
 /** There was no response. The request may have reached a broker, unless `cause` shows otherwise. */
-export class NoAnswer extends Error {
-  override readonly name = 'NoAnswer'
+export class NoResponse extends Error {
+  override readonly name = 'NoResponse'
 }
 
 /** Parses an error response from a broker or a proxy. */
@@ -43,7 +43,7 @@ export async function problemOf(response: Response): Promise<SynodProblem> {
     // A proxy's error page is not a problem document, so only its status is used.
   }
   return new SynodProblem({
-    code: 'unexpected-answer',
+    code: 'unexpected-response',
     status: response.status,
     title: 'The response is not from a broker',
     detail: `${response.url} answered ${response.status}.`,
@@ -64,5 +64,5 @@ export function isExpired(error: unknown): boolean {
 
 /** Nothing answered, or only a proxy in front of the broker did. */
 export function isUnreachable(error: unknown): error is Error {
-  return error instanceof NoAnswer || (error instanceof SynodProblem && error.code === 'unexpected-answer')
+  return error instanceof NoResponse || (error instanceof SynodProblem && error.code === 'unexpected-response')
 }

@@ -1,5 +1,5 @@
 import type { Brokers } from './brokers.ts'
-import { isProblem, NoAnswer, SynodProblem } from './problem.ts'
+import { isProblem, NoResponse, SynodProblem } from './problem.ts'
 import type { SynodRecord } from './records.ts'
 
 export interface StreamRequest {
@@ -16,7 +16,7 @@ export interface StreamRequest {
 
 /**
  * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
- * broker, even in the last line, and NoAnswer if the connection breaks.
+ * broker, even in the last line, and NoResponse if the connection breaks.
  */
 export async function* stream(
   brokers: Brokers,
@@ -35,7 +35,7 @@ export async function* stream(
       if ('problem' in said && isProblem(said.problem)) throw new SynodProblem(said.problem)
       yield said as SynodRecord
     }
-    if (request.follow) throw new NoAnswer('The stream was closed while following the topic.')
+    if (request.follow) throw new NoResponse('The stream was closed while following the topic.')
   } catch (error) {
     if (request.signal?.aborted !== true) throw error
   } finally {
@@ -54,7 +54,7 @@ async function* lines(reader: ChunkReader): AsyncGenerator<string, void, void> {
   let pieces: string[] = []
   for (;;) {
     const { done, value } = await reader.read().catch((cause: unknown) => {
-      throw new NoAnswer('The stream broke.', { cause })
+      throw new NoResponse('The stream broke.', { cause })
     })
     if (done) break
     const [rest = '', ...more] = decoder.decode(value, { stream: true }).split('\n')
@@ -65,5 +65,5 @@ async function* lines(reader: ChunkReader): AsyncGenerator<string, void, void> {
       if (line !== '') yield line
     }
   }
-  if (pieces.join('') + decoder.decode() !== '') throw new NoAnswer('The stream ended in the middle of a line.')
+  if (pieces.join('') + decoder.decode() !== '') throw new NoResponse('The stream ended in the middle of a line.')
 }

@@ -204,6 +204,6 @@ async function redirect(scene: AccessScene): Promise<void> {
     }),
   )
   const options = { ...(await scene.createKey()), url: `http://127.0.0.1:${port}` }
-  await each(ACTIONS, (action) => scene.start(action, options).ends('unexpected-answer'))
+  await each(ACTIONS, (action) => scene.start(action, options).ends('unexpected-response'))
   assert.equal(leakCount, 0, 'The client followed a redirect.')
 }

@@ -7,7 +7,7 @@ from .groups.link import GroupMode
 from .groups.loop import GroupSubscription
 from .groups.record import GroupRecord
 from .ingest import IngestResult
-from .problem import NoAnswer, SynodError, SynodProblem
+from .problem import NoResponse, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
 from .session import Credit
 from .subscription import BatchSubscription, Subscription
@@ -21,7 +21,7 @@ __all__ = [
     "GroupSubscription",
     "IngestResult",
     "NewRecord",
-    "NoAnswer",
+    "NoResponse",
     "Page",
     "PermanentFailure",
     "Receipt",

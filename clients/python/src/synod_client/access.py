@@ -10,7 +10,7 @@ from datetime import datetime
 from os import PathLike
 from typing import TypeVar
 
-from .problem import NoAnswer, SynodProblem
+from .problem import NoResponse, SynodProblem
 
 TokenFunction = Callable[[], str | Awaitable[str]]
 File = str | PathLike[str]
@@ -50,7 +50,7 @@ class Access:
         return self._ask is not None
 
     async def credential(self) -> str | None:
-        """The key or token to send. Raises NoAnswer."""
+        """The key or token to send. Raises NoResponse."""
         if self._current is not None or self._ask is None:
             return self._current
         try:
@@ -60,7 +60,7 @@ class Access:
                     self._current = _checked(await token if inspect.isawaitable(token) else token)
                 return self._current
         except Exception as cause:
-            raise NoAnswer(f"The token function failed: {cause!r}.", was_sent=False) from cause
+            raise NoResponse(f"The token function failed: {cause!r}.", was_sent=False) from cause
 
     def expire(self, token: str | None) -> None:
         """Makes `credential` ask for a new token, unless another call has already replaced this one."""

@@ -11,7 +11,7 @@ from urllib.parse import quote, urlencode
 import httpx
 
 from .access import Access, headers_of
-from .problem import NoAnswer, SynodError, SynodProblem, problem_of
+from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import Reachability, is_unreachable, reason_of
 
 _BACKOFF_FIRST = 0.1
@@ -139,9 +139,9 @@ class Brokers:
                 if not response.is_success:
                     await response.aread()
         except (httpx.ConnectError, httpx.ConnectTimeout) as cause:
-            raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
+            raise NoResponse(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
         except (httpx.TransportError, TimeoutError) as cause:
-            raise NoAnswer(f"{url} did not answer: {reason_of(cause)}.", was_sent=was_sent) from cause
+            raise NoResponse(f"{url} did not answer: {reason_of(cause)}.", was_sent=was_sent) from cause
         if not response.is_success:
             raise problem_of(response.status_code, response.content, str(response.url))
         return response
@@ -178,7 +178,7 @@ def wait_of(path: str) -> float:
 
 
 def _is_unclear(error: SynodError) -> bool:
-    if isinstance(error, NoAnswer):
+    if isinstance(error, NoResponse):
         return error.was_sent
     return not isinstance(error, SynodProblem) or error.side_effects_possible
 
@@ -187,14 +187,14 @@ def _is_worth_another(error: SynodError) -> bool:
     """Retries if the broker allows it or did not respond. All requests of this client are idempotent."""
     if isinstance(error, SynodProblem):
         return error.retryable or error.code == "outcome-unknown"
-    return isinstance(error, NoAnswer)
+    return isinstance(error, NoResponse)
 
 
 def _as_unclear(error: SynodError) -> SynodError:
     """Marks side effects as possible, because an earlier attempt may have succeeded."""
     if isinstance(error, SynodProblem):
         return SynodProblem({**error.members, "sideEffects": "possible"})
-    return NoAnswer(str(error), was_sent=True)
+    return NoResponse(str(error), was_sent=True)
 
 
 def _is_limited(error: SynodError) -> bool:

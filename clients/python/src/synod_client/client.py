@@ -20,7 +20,7 @@ from .groups.mode import Intake
 from .groups.record import GroupRecord
 from .groups.worker import Worker
 from .ingest import Ingest, IngestResult, Source
-from .problem import NoAnswer, SynodError
+from .problem import NoResponse, SynodError
 from .produce import Payload, Produce
 from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
 from .session import Credit
@@ -36,7 +36,7 @@ class SynodClient:
     A client for the brokers at these URLs. `async with` closes its connections at the end.
 
     Calls retry and fail over while that is safe and useful. Then they raise SynodProblem (an error from a
-    broker) or NoAnswer. `timeout`: seconds for all attempts together. `tries_max`: the maximum number of
+    broker) or NoResponse. `timeout`: seconds for all attempts together. `tries_max`: the maximum number of
     attempts; 1 disables retries. A cancelled call may still take effect.
 
     While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
@@ -115,7 +115,7 @@ class SynodClient:
     ) -> Sequence[Receipt]:
         """
         Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. After a
-        SynodProblem with `side_effects_possible`, or NoAnswer with `was_sent`, they may have been stored.
+        SynodProblem with `side_effects_possible`, or NoResponse with `was_sent`, they may have been stored.
 
         `idempotency_key` (default: random): repeating a call with the same key stores its records once, but only for
         10 minutes and while the key is among the partition's last 100,000 (topic settings `dedupWindowMs`,
@@ -216,7 +216,7 @@ class SynodClient:
     ) -> AsyncIterator[Record]:
         """
         Streams the existing records, and with `follow` also new ones, over one HTTP connection with
-        backpressure. Unlike `subscribe`, it does not reconnect (NoAnswer). `timeout` applies until it starts.
+        backpressure. Unlike `subscribe`, it does not reconnect (NoResponse). `timeout` applies until it starts.
         """
         response = await self._brokers.request(
             "GET",
@@ -230,9 +230,9 @@ class SynodClient:
             async for line in lines_of(response):
                 yield record_of(line)
             if follow:
-                raise NoAnswer("The stream was closed while following the topic.", was_sent=True)
+                raise NoResponse("The stream was closed while following the topic.", was_sent=True)
         except httpx.TransportError as cause:
-            raise NoAnswer("The stream broke.", was_sent=True) from cause
+            raise NoResponse("The stream broke.", was_sent=True) from cause
         finally:
             await response.aclose()
 

@@ -17,7 +17,7 @@ from websockets.typing import Subprotocol
 
 from .access import Access, headers_of
 from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
-from .problem import NoAnswer, SynodError, SynodProblem, problem_of
+from .problem import NoResponse, SynodError, SynodProblem, problem_of
 from .reachability import log, reason_of
 
 SID = "a"
@@ -62,7 +62,7 @@ class Connection:
             raise TypeError("Unexpected text message.")
         match frame := decode_frame(message):
             case OtherFrame("goaway"):
-                raise NoAnswer("The broker stops.", was_sent=True)
+                raise NoResponse("The broker stops.", was_sent=True)
             case OtherFrame("expiring") if self._access.can_renew:
                 self._renewal = asyncio.create_task(self._renew())
             case OtherFrame("error", members):
@@ -74,7 +74,7 @@ class Connection:
             _warn_of_renewal(problem)
         elif problem.code == "token-expired" and self._access.can_renew:
             # The next handshake gets a new token, and ends the subscription if that does not help.
-            raise NoAnswer("The token has expired.", was_sent=True)
+            raise NoResponse("The token has expired.", was_sent=True)
         else:
             raise problem
 
@@ -83,7 +83,7 @@ class Connection:
         try:
             self._credential = await self._access.credential()
             self.send_now({"type": "auth", "id": _RENEWAL_ID, "token": self._credential})
-        except NoAnswer as error:
+        except NoResponse as error:
             _warn_of_renewal(error)
 
 
@@ -99,7 +99,7 @@ class _ConnectWithoutRedirects(connect):
 
 
 async def _open_socket(url: str, access: Access, credential: str | None) -> ClientConnection:
-    """Raises SynodProblem if the handshake is rejected, and NoAnswer if there is no response."""
+    """Raises SynodProblem if the handshake is rejected, and NoResponse if there is no response."""
     tls: dict[str, Any] = {"ssl": access.tls} if access.tls is not None and url.startswith("https") else {}
     open_at = partial(
         _ConnectWithoutRedirects,
@@ -123,7 +123,7 @@ async def _open_socket(url: str, access: Access, credential: str | None) -> Clie
     except InvalidStatus as refusal:
         raise problem_of(refusal.response.status_code, bytes(refusal.response.body or b""), url) from refusal
     except (OSError, InvalidHandshake, WebSocketException, TimeoutError) as cause:
-        raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
+        raise NoResponse(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
     except Exception as cause:
         # Not transient: for example, a proxy that needs a missing library.
         raise SynodError(f"{url} cannot be reached: {cause!r}") from cause
@@ -151,10 +151,10 @@ def session_errors(socket: ClientConnection) -> Iterator[None]:
     except ConnectionClosed:
         raise _end_of(socket) from None
     except TimeoutError:
-        raise NoAnswer("The broker has stopped responding.", was_sent=True) from None
+        raise NoResponse("The broker has stopped responding.", was_sent=True) from None
     except Exception as cause:
         # A malformed frame comes from a proxy or a faulty broker.
-        raise NoAnswer(f"Malformed frame: {cause!r}", was_sent=True) from cause
+        raise NoResponse(f"Malformed frame: {cause!r}", was_sent=True) from cause
 
 
 def _end_of(socket: ClientConnection) -> SynodError:
@@ -163,4 +163,4 @@ def _end_of(socket: ClientConnection) -> SynodError:
     # These close codes mean that reconnecting will not help.
     if code is not None and 4500 <= code <= 4599:
         return SynodError(sentence)
-    return NoAnswer(sentence, was_sent=True)
+    return NoResponse(sentence, was_sent=True)

@@ -54,7 +54,7 @@ class SynodProblem(SynodError):
         return None if ms is None else float(ms) / 1_000
 
 
-class NoAnswer(SynodError):
+class NoResponse(SynodError):
     """No broker responded, or the connection broke first."""
 
     def __init__(self, message: str, *, was_sent: bool) -> None:
@@ -73,7 +73,7 @@ def problem_of(status: int, body: bytes, url: str) -> SynodProblem:
         pass  # A proxy's page is no problem document; its status is all there is to know.
     return SynodProblem(
         {
-            "code": "unexpected-answer",
+            "code": "unexpected-response",
             "status": status,
             "title": "The response is not from a broker",
             "detail": f"{url} answered {status}.",
@@ -95,4 +95,4 @@ def is_passing(error: SynodError) -> bool:
     """Reports whether the error is transient, so that the reader should try another broker."""
     if isinstance(error, SynodProblem):
         return error.retryable or error.status >= 500
-    return isinstance(error, NoAnswer)
+    return isinstance(error, NoResponse)

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 import httpx
 
-from .problem import NoAnswer, SynodError, SynodProblem
+from .problem import NoResponse, SynodError, SynodProblem
 
 _WARNING_INTERVAL = 30.0
 _FAILED_BROKERS_MAX = 5
@@ -42,7 +42,7 @@ class Reachability:
 def is_unreachable(error: SynodError) -> bool:
     """Nothing answered, or only a proxy in front of the broker did."""
     return (
-        error.code == "unexpected-answer" if isinstance(error, SynodProblem) else isinstance(error, NoAnswer)
+        error.code == "unexpected-response" if isinstance(error, SynodProblem) else isinstance(error, NoResponse)
     )
 
 

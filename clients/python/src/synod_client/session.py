@@ -12,7 +12,7 @@ from websockets.exceptions import ConnectionClosed
 from .access import Access
 from .connection import SID, Connection, session_errors
 from .frames import OtherFrame, RecordsFrame, encode_frame
-from .problem import NoAnswer, SynodError, SynodProblem
+from .problem import NoResponse, SynodError, SynodProblem
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +78,7 @@ class Session:
 
     async def close(self) -> None:
         self._reader.cancel()
-        self._waiting.put_nowait(NoAnswer("The session was closed.", was_sent=True))
+        self._waiting.put_nowait(NoResponse("The session was closed.", was_sent=True))
         if self._socket is not None:
             await self._socket.close()
 

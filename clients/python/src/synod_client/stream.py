@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 
 import httpx
 
-from .problem import NoAnswer, SynodError, SynodProblem, undecodable
+from .problem import NoResponse, SynodError, SynodProblem, undecodable
 from .records import Record
 
 _PLACE = re.compile(rb'{"topic":"[^"]*","partition":(\d+),"offset":(\d+),')
@@ -38,4 +38,4 @@ async def lines_of(response: httpx.Response) -> AsyncIterator[bytes]:
             if line:
                 yield line
     if any(pieces):
-        raise NoAnswer("The stream ended in the middle of a line.", was_sent=True)
+        raise NoResponse("The stream ended in the middle of a line.", was_sent=True)

@@ -2,7 +2,7 @@ import { WebSocket } from 'ws'
 import { setTimeout as pause } from 'node:timers/promises'
 import {
   createSynodClient,
-  NoAnswer,
+  NoResponse,
   SynodProblem,
   type SynodClient,
 } from '../../../../clients/typescript/src/client.ts'
@@ -223,7 +223,7 @@ export class BatchProducer extends Producer {
   }
 
   #outcomeOf(error: unknown): Outcome {
-    if (error instanceof NoAnswer) return 'unknown'
+    if (error instanceof NoResponse) return 'unknown'
     if (!(error instanceof SynodProblem)) throw error
     if (isUnexpected(error.problem.status)) this.options.unexpected(`${this.name}: ${error.message}`)
     return error.problem.sideEffects === 'none' ? 'failed' : 'unknown'

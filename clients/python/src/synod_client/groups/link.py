@@ -11,7 +11,7 @@ from typing import Any, Literal
 from ..brokers import Brokers, reconnect_delay
 from ..connection import SID, Connection, session_errors
 from ..frames import OtherFrame, RecordsFrame
-from ..problem import NoAnswer, SynodError, SynodProblem, is_passing
+from ..problem import NoResponse, SynodError, SynodProblem, is_passing
 from ..records import without_none
 
 GroupMode = Literal["ordered", "queue"]
@@ -234,7 +234,7 @@ class Link:
         self._failures += 1
         if isinstance(error, SynodProblem):
             # A worker that no broker lets join, for example without a quorum, deserves the same warning.
-            error = NoAnswer(f"{url} reports {error}", was_sent=True)
+            error = NoResponse(f"{url} reports {error}", was_sent=True)
         # The first failure is usually just the end of a healthy session.
         if self._failures > 1:
             self._brokers.reachability.failed(url, error)

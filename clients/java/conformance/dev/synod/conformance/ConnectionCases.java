@@ -6,7 +6,7 @@ import static org.junit.Assert.assertThrows;
 
 import dev.synod.client.CallOptions;
 import dev.synod.client.NewRecord;
-import dev.synod.client.NoAnswer;
+import dev.synod.client.NoResponse;
 import dev.synod.client.Subscription;
 import dev.synod.client.SynodClient;
 import dev.synod.client.SynodProblem;
@@ -34,7 +34,7 @@ final class ConnectionCases {
       same(warnings.size(), 0);
     }
     try (SynodClient client = new SynodClient(List.of(CLOSED_PORT)).with(new CallOptions(Duration.ofSeconds(30), 4))) {
-      namesTheReason(assertThrows(NoAnswer.class, () -> client.produce("t", List.of(NewRecord.text("x")))).getMessage());
+      namesTheReason(assertThrows(NoResponse.class, () -> client.produce("t", List.of(NewRecord.text("x")))).getMessage());
       same(warnings.size(), 1);
       namesTheReason(warnings.take());
     }
@@ -46,8 +46,8 @@ final class ConnectionCases {
   }
 
   static void brokenStream(SynodClient stub) {
-    assertThrows(NoAnswer.class, () -> read(stub, "cut"));
-    assertThrows(NoAnswer.class, () -> read(stub, "half-line"));
+    assertThrows(NoResponse.class, () -> read(stub, "cut"));
+    assertThrows(NoResponse.class, () -> read(stub, "half-line"));
     assertThrows(SynodProblem.class, () -> read(stub, "problem"));
   }
 

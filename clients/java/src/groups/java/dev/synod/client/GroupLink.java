@@ -193,7 +193,7 @@ final class GroupLink {
 
   /** Reconnects, and keeps the leases. */
   void drop(String fault, long nowMs) {
-    recover(new NoAnswer(broker() + " " + fault + ".", true, null), nowMs);
+    recover(new NoResponse(broker() + " " + fault + ".", true, null), nowMs);
   }
 
   /** Switches to the next broker and backs off. Throws the failure if reconnecting cannot help. */

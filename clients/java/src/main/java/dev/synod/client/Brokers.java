@@ -167,7 +167,7 @@ final class Brokers implements Interceptor {
       }
     } catch (IOException cause) {
       boolean wasSent = attempt.wasSent.get();
-      throw new NoAnswer(broker + (wasSent ? " did not answer." : " cannot be reached."), wasSent, cause);
+      throw new NoResponse(broker + (wasSent ? " did not answer." : " cannot be reached."), wasSent, cause);
     }
   }
 
@@ -194,8 +194,8 @@ final class Brokers implements Interceptor {
   }
 
   private static boolean isUnclear(SynodException failure) {
-    if (failure instanceof NoAnswer noAnswer) {
-      return noAnswer.wasSent();
+    if (failure instanceof NoResponse noResponse) {
+      return noResponse.wasSent();
     }
     return !(failure instanceof SynodProblem problem) || problem.sideEffectsArePossible();
   }
@@ -208,7 +208,7 @@ final class Brokers implements Interceptor {
       boolean isWorthAnother = problem.isRetryable() || problem.code().equals("outcome-unknown");
       return isWorthAnother && (!problem.sideEffectsArePossible() || isHarmlessTwice(request));
     }
-    return failure instanceof NoAnswer noAnswer && (!noAnswer.wasSent() || isHarmlessTwice(request));
+    return failure instanceof NoResponse noResponse && (!noResponse.wasSent() || isHarmlessTwice(request));
   }
 
   /** Reports whether the request is idempotent. */
@@ -222,7 +222,7 @@ final class Brokers implements Interceptor {
     if (failure instanceof SynodProblem problem) {
       return problem.withSideEffectsPossible();
     }
-    return new NoAnswer(failure.getMessage(), true, failure);
+    return new NoResponse(failure.getMessage(), true, failure);
   }
 
   private static long retryAfterMs(SynodException failure) {
@@ -251,7 +251,7 @@ final class Brokers implements Interceptor {
       Thread.sleep(ms);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw new NoAnswer("The thread was interrupted.", true, interrupted);
+      throw new NoResponse("The thread was interrupted.", true, interrupted);
     }
   }
 }

@@ -126,7 +126,7 @@ final class Feed {
 
   private synchronized Session sessionAt(HttpUrl broker) {
     if (isClosed) {
-      throw new NoAnswer("The subscription was closed.", true, null);
+      throw new NoResponse("The subscription was closed.", true, null);
     }
     if (session == null) {
       isSubscribed = false;

@@ -50,7 +50,7 @@ final class Reachability {
 
   /** Nothing answered, or only a proxy in front of the broker did. */
   static boolean isUnreachable(SynodException failure) {
-    return failure instanceof SynodProblem problem ? problem.code().equals("unexpected-answer") : failure instanceof NoAnswer;
+    return failure instanceof SynodProblem problem ? problem.code().equals("unexpected-response") : failure instanceof NoResponse;
   }
 
   /** Why a connection failed. OkHttp itself only says "Failed to connect". */

@@ -11,7 +11,7 @@ import okio.BufferedSource;
 
 /**
  * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
- * broker, even in the last line, and NoAnswer if the connection breaks.
+ * broker, even in the last line, and NoResponse if the connection breaks.
  */
 public final class RecordStream implements Iterator<SynodRecord>, Iterable<SynodRecord>, AutoCloseable {
   private final Response response;
@@ -63,7 +63,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
       BufferedSource source = response.body().source();
       return source.exhausted() ? null : source.readUtf8LineStrict();
     } catch (IOException cause) {
-      throw new NoAnswer("The stream broke.", true, cause);
+      throw new NoResponse("The stream broke.", true, cause);
     }
   }
 
@@ -72,7 +72,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
     try {
       said = JsonParser.parseString(line).getAsJsonObject();
     } catch (JsonParseException | IllegalStateException cause) {
-      throw new NoAnswer("A line of the stream is not a record.", true, cause);
+      throw new NoResponse("A line of the stream is not a record.", true, cause);
     }
     if (said.has("problem")) {
       throw new SynodProblem(said.getAsJsonObject("problem"));

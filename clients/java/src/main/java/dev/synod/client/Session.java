@@ -85,7 +85,7 @@ final class Session extends WebSocketListener {
     if (failure instanceof SynodProblem problem) {
       return problem.isRetryable() || problem.status() >= 500;
     }
-    return failure instanceof NoAnswer;
+    return failure instanceof NoResponse;
   }
 
   /** Returns the next frame. Buffered frames come before the error that ended the session. */
@@ -140,7 +140,7 @@ final class Session extends WebSocketListener {
   /** Breaks the connection, so a consumer keeps its leases. Also wakes a thread that waits in {@code next}. */
   void close() {
     socket.cancel();
-    waiting.add(new NoAnswer("The session was closed.", true, null));
+    waiting.add(new NoResponse("The session was closed.", true, null));
   }
 
   @Override
@@ -156,7 +156,7 @@ final class Session extends WebSocketListener {
       frame = Frames.decode(message);
       switch (frame.type()) {
         case "records", "subscribed" -> waiting.add(frame);
-        case "goaway" -> end(from, new NoAnswer("The broker stops.", true, null));
+        case "goaway" -> end(from, new NoResponse("The broker stops.", true, null));
         case "error" -> onError(from, frame.header());
         case "expiring" -> background.execute(() -> renew(from));
         default -> {
@@ -170,7 +170,7 @@ final class Session extends WebSocketListener {
       }
     } catch (RuntimeException noFrame) {
       // A malformed frame comes from a proxy or a faulty broker.
-      end(from, new NoAnswer("Malformed frame.", true, noFrame));
+      end(from, new NoResponse("Malformed frame.", true, noFrame));
     } catch (Error fault) {
       // This kills the thread, so the consumer would otherwise wait forever.
       end(from, new SynodException("The frame cannot be decoded.", fault));
@@ -180,7 +180,7 @@ final class Session extends WebSocketListener {
 
   @Override
   public void onMessage(WebSocket from, String message) {
-    end(from, new NoAnswer("Unexpected text message.", true, null));
+    end(from, new NoResponse("Unexpected text message.", true, null));
   }
 
   @Override
@@ -188,7 +188,7 @@ final class Session extends WebSocketListener {
     String sentence = "The session ended with " + code + " " + reason;
     // These close codes mean that reconnecting will not help.
     boolean isForGood = code >= NEVER_AGAIN_FROM && code <= NEVER_AGAIN_TO;
-    end(closing, isForGood ? new SynodException(sentence, null) : new NoAnswer(sentence, true, null));
+    end(closing, isForGood ? new SynodException(sentence, null) : new NoResponse(sentence, true, null));
   }
 
   @Override
@@ -196,7 +196,7 @@ final class Session extends WebSocketListener {
     if (response != null && response.code() >= 300) {
       end(failed, problemOf(response));
     } else {
-      end(failed, new NoAnswer(url + " cannot be reached, or broke off.", true, cause));
+      end(failed, new NoResponse(url + " cannot be reached, or broke off.", true, cause));
     }
   }
 
@@ -206,7 +206,7 @@ final class Session extends WebSocketListener {
       warnOfRenewal(problem);
     } else if (credentials != null && problem.code().equals("token-expired")) {
       // The next handshake gets a new token, and ends the subscription if that does not help.
-      end(from, new NoAnswer("The token has expired.", true, null));
+      end(from, new NoResponse("The token has expired.", true, null));
     } else {
       end(from, problem);
     }

@@ -28,7 +28,7 @@ import okio.ByteString;
 /**
  * A thread-safe client for the brokers at these URLs.
  * <p>Calls retry and fail over while that is safe and useful. Then they throw SynodProblem (an error from a broker) or
- * NoAnswer.
+ * NoResponse.
  * <p>While no broker can be reached, the {@link System.Logger} {@code dev.synod.client} gets a warning with the reason,
  * at most every 30 seconds.
  */
@@ -114,7 +114,7 @@ public final class SynodClient implements AutoCloseable {
 
   /**
    * Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries store
-   * nothing twice. After a SynodProblem with {@code sideEffectsArePossible}, or NoAnswer with {@code wasSent}, the records may
+   * nothing twice. After a SynodProblem with {@code sideEffectsArePossible}, or NoResponse with {@code wasSent}, the records may
    * have been stored: call again with the same idempotency key before it expires (10 minutes by default).
    */
   public List<Receipt> produce(String topic, List<NewRecord> records, ProduceOptions options) {
@@ -168,7 +168,7 @@ public final class SynodClient implements AutoCloseable {
     try (Response response = call(reading(url, readAfter))) {
       return response.body().bytes();
     } catch (IOException cause) {
-      throw new NoAnswer("The answer broke.", true, cause);
+      throw new NoResponse("The answer broke.", true, cause);
     }
   }
 
@@ -194,7 +194,7 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * Streams the existing records over one connection. Unlike a subscription, it does not reconnect (NoAnswer). Close
+   * Streams the existing records over one connection. Unlike a subscription, it does not reconnect (NoResponse). Close
    * it, or read it to its end.
    * @param from "earliest", "-10", "time:2026-01-31T12:00:00Z", "0@17,1@12"
    */
@@ -345,7 +345,7 @@ public final class SynodClient implements AutoCloseable {
       JsonElement said = JsonParser.parseString(response.body().string());
       return said.getAsJsonObject();
     } catch (IOException cause) {
-      throw new NoAnswer("The answer broke.", true, cause);
+      throw new NoResponse("The answer broke.", true, cause);
     }
   }
 
@@ -354,7 +354,7 @@ public final class SynodClient implements AutoCloseable {
       return http.newCall(request.tag(CallOptions.class, options).build()).execute();
     } catch (IOException failure) {
       SynodException reason = SynodException.reasonOf(failure);
-      throw reason == null ? new NoAnswer("No broker answered.", true, failure) : reason;
+      throw reason == null ? new NoResponse("No broker answered.", true, failure) : reason;
     }
   }
 }

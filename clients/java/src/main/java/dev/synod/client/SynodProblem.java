@@ -77,7 +77,7 @@ public final class SynodProblem extends SynodException {
       // A proxy's error page is not a problem document, so only its status is used.
     }
     JsonObject made = new JsonObject();
-    made.addProperty("code", "unexpected-answer");
+    made.addProperty("code", "unexpected-response");
     made.addProperty("status", status);
     made.addProperty("title", "The response is not from a broker");
     made.addProperty("detail", address + " answered " + status + ".");

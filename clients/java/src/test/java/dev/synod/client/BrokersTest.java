@@ -45,7 +45,7 @@ public class BrokersTest {
         SynodClient client = new SynodClient(List.of(broker.url("/").toString()))) {
       broker.enqueue(new MockResponse().setSocketPolicy(SocketPolicy.DISCONNECT_AFTER_REQUEST));
       SynodClient once = client.with(new CallOptions(Duration.ofSeconds(5), 1));
-      NoAnswer failure = assertThrows(NoAnswer.class, () -> once.readPage("t", null, 1, List.of()));
+      NoResponse failure = assertThrows(NoResponse.class, () -> once.readPage("t", null, 1, List.of()));
       assertEquals(failure.getMessage(), 2, failure.getMessage().split("did not answer", -1).length);
     }
   }

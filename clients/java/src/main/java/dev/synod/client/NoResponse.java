@@ -1,10 +1,10 @@
 package dev.synod.client;
 
 /** No broker responded, or the connection broke first. */
-public final class NoAnswer extends SynodException {
+public final class NoResponse extends SynodException {
   private final boolean wasSent;
 
-  NoAnswer(String message, boolean wasSent, Throwable cause) {
+  NoResponse(String message, boolean wasSent, Throwable cause) {
     super(cause == null ? message : message + " Reason: " + Reachability.reasonOf(cause) + ".", cause);
     this.wasSent = wasSent;
   }
