@@ -6,7 +6,7 @@ import type {
   ReadRequest,
   ReadResult,
   StartPosition,
-} from '../../../src/api/http/ports.ts'
+} from '../../../src/services/log/port/log.ts'
 import { brokerId, type BrokerId } from '../../../src/base/ids.ts'
 import type {
   CommittedBatch,

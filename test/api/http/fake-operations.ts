@@ -1,13 +1,13 @@
 import { SynodError } from '../../../src/base/errors.ts'
-import type { OperationsPort } from '../../../src/api/http/ports.ts'
-import type { BrokerId } from '../../../src/base/ids.ts'
 import type {
+  OperationsPort,
   Operation,
   OperationSubject,
   PlannedMove,
   Recovery,
   RecoveryRequest,
 } from '../../../src/services/metadata/port/operation.ts'
+import type { BrokerId } from '../../../src/base/ids.ts'
 import type { Topic } from '../../../src/base/topic.ts'
 
 /** Operations that run until a test or a cancel ends them. */

@@ -1,5 +1,5 @@
 import { SynodError } from '../../../src/base/errors.ts'
-import type { PartitionState, Topics } from '../../../src/api/http/ports.ts'
+import type { PartitionState, Topics } from '../../../src/services/metadata/port/topics.ts'
 import { brokerId, storeId, groupId, topicId, type BrokerId } from '../../../src/base/ids.ts'
 import type { RecentPast } from '../../../src/consensus/trace/recent-past.ts'
 import type { PaxosState } from '../../../src/base/status.ts'

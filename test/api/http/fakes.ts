@@ -1,6 +1,7 @@
 import { SynodError } from '../../../src/base/errors.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/api/http/options.ts'
-import type { ClusterView, Ports } from '../../../src/api/http/ports.ts'
+import type { Cluster } from '../../../src/services/insight/port/cluster.ts'
+import type { Ports } from '../../../src/api/service/ports.ts'
 import { createPools, createQueues } from '../../../src/api/http/server/pools.ts'
 import { accountOf } from './support/accounts.ts'
 import type { RequestContext } from '../../../src/api/http/server/context.ts'
@@ -17,7 +18,7 @@ import { FakeLog } from './fake-log.ts'
 import { FakeOperations } from './fake-operations.ts'
 import { FakeTopics } from './fake-topics.ts'
 
-export class FakeCluster implements ClusterView {
+export class FakeCluster implements Cluster {
   readonly broker = brokerId(1)
   readonly clusterId = 'c0ffee'
   controllerId: BrokerId | undefined = brokerId(1)

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { Ports } from '../../../src/api/http/ports.ts'
+import type { Ports } from '../../../src/api/service/ports.ts'
 import type { GroupRef } from '../../../src/services/groups/port/groups.ts'
 import type { GroupConfig, GroupMode } from '../../../src/services/groups/port/settings.ts'
 import type { RecordId } from '../../../src/services/groups/port/status.ts'

@@ -1,6 +1,6 @@
 import { authorOf, type Principal } from '../../../src/services/access/principal.ts'
 import { permits } from '../../../src/services/access/requirements.ts'
-import type { Ports } from '../../../src/api/http/ports.ts'
+import type { Ports } from '../../../src/api/service/ports.ts'
 import type { BrokerId } from '../../../src/base/ids.ts'
 import { BY_OPERATOR } from '../../services/access/open-access.ts'
 import type { Random } from '../../support/random.ts'

@@ -9,7 +9,7 @@ import { replicationFactorOf, type Topic } from '../../../base/topic.ts'
 import type { brokerSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
 import { leadershipJson } from '../api/leadership.ts'
-import type { PartitionState } from '../ports.ts'
+import type { PartitionState } from '../../../services/metadata/port/topics.ts'
 
 /** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
 

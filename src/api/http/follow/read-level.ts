@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../../base/errors.ts'
-import type { Freshness } from '../ports.ts'
+import type { Freshness } from '../../../services/log/port/log.ts'
 import { choice, type Query } from '../server/request.ts'
 
 const LEVELS = ['local', 'leader', 'linearizable'] as const

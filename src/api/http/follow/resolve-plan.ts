@@ -1,6 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
-import type { Freshness, Log, StartPosition } from '../ports.ts'
+import type { Freshness, Log, StartPosition } from '../../../services/log/port/log.ts'
 import type { Topic } from '../../../base/topic.ts'
 import type { Timers } from '../../../base/time/clock.ts'
 import { logOf, type LookupContext } from '../server/context.ts'

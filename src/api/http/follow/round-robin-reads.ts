@@ -2,7 +2,8 @@ import { setMaxListeners } from 'node:events'
 
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Freshness, Log, ReadResult, Topics } from '../ports.ts'
+import type { Freshness, Log, ReadResult } from '../../../services/log/port/log.ts'
+import type { Topics } from '../../../services/metadata/port/topics.ts'
 
 /** Partitions that are read at the same time for one page. */
 const CONCURRENT_READS_MAX = 8

@@ -1,7 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import { invariant } from '../../../base/invariant.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { StartPosition } from '../ports.ts'
+import type { StartPosition } from '../../../services/log/port/log.ts'
 import { decodeCursor, invalidCursor } from './cursor.ts'
 
 /** Where reading starts, for each partition that is read. */

@@ -1,6 +1,6 @@
 import type { Topic } from '../../../base/topic.ts'
 import { checkTopicName, findPartition, topicNotFound } from '../records/topic-lookup.ts'
-import type { Topics } from '../ports.ts'
+import type { Topics } from '../../../services/metadata/port/topics.ts'
 import type { LookupContext } from '../server/context.ts'
 import { decodeCursor, type Cursor } from './cursor.ts'
 import { CURSOR_PREFIX, parseFrom, type StartPlan } from './start-position.ts'

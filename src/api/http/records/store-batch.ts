@@ -1,7 +1,7 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { RecordDraft } from '../../../services/log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { AppendReceipt } from '../ports.ts'
+import type { AppendReceipt } from '../../../services/log/port/log.ts'
 import { severity, toProblem, type Problem } from '../problem.ts'
 import {
   allowsGaps,

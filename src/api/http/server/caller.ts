@@ -12,7 +12,7 @@ import {
 import { TOKEN_TEXT } from '../../../services/access/tokens.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { isLoopback } from '../../../base/loopback.ts'
-import type { Ports } from '../ports.ts'
+import type { Ports } from '../../service/ports.ts'
 import type { Problem } from '../problem.ts'
 import { loginOf, ticketOf } from './browser-credentials.ts'
 import { clientCertificateOf } from './client-certificate.ts'

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Key } from '../../../services/access/keys.ts'
 import type { Principal } from '../../../services/access/principal.ts'
 import type { Meter } from '../../../services/access/limits/meter.ts'
-import type { Ports } from '../ports.ts'
+import type { Ports } from '../../service/ports.ts'
 import { draining } from '../problem.ts'
 import { checkRule, type Admitted } from './caller.ts'
 

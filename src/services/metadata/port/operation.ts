@@ -1,4 +1,37 @@
 import type { BrokerId, GroupId, StoreId, TopicId } from '../../../base/ids.ts'
+import type { Topic } from '../../../base/topic.ts'
+import type { Author } from '../../access/principal.ts'
+
+/**
+ * Long-running changes. Each call resolves when its operation has begun. Besides the listed errors, each can fail with
+ * 'no-leader', 'no-quorum' or 'outcome-unknown'.
+ */
+export interface OperationsPort {
+  /** The newest first, as far as this broker knows; at most `limit`. */
+  list(limit?: number): readonly Operation[]
+  /** Asks the controller if the id is unknown here. */
+  find(id: string): Promise<Operation | undefined>
+  /** 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
+  moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[], by: Author): Promise<Operation>
+  /** 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
+  drain(broker: BrokerId, by: Author): Promise<Operation>
+  /** The same, and 'invalid-parameter' for a broker that is alive and needs no force. */
+  remove(broker: BrokerId, isForced: boolean, by: Author): Promise<Operation>
+  /** A dry run of `rebalance`. 'not-enough-brokers'. */
+  planRebalance(): Promise<readonly PlannedMove[]>
+  /** The same, and 'reassignment-in-progress', 'upgrade-unfinished'. */
+  rebalance(by: Author): Promise<Operation>
+  /** Resolves only when it has ended. 'would-lose-quorum', 'replica-damaged', 'overloaded'. */
+  recover(request: RecoveryRequest): Promise<Recovery>
+  /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
+  activate(broker: BrokerId, by: Author): Promise<void>
+  /** 'not-found', 'operation-ended'. */
+  cancel(id: string, by: Author): Promise<Operation>
+  /** 'upgrade-unfinished'. */
+  finishUpgrade(by: Author): Promise<void>
+  /** Resolves when this broker knows the name. 'upgrade-unfinished'. */
+  renameCluster(name: string, by: Author): Promise<void>
+}
 
 /** What a long-running operation does. */
 export type OperationSubject =

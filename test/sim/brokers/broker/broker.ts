@@ -1,6 +1,6 @@
 import { fixedSecrets } from '../../../../src/base/cluster-secrets.ts'
 import { Composition } from '../../../../src/broker/composition.ts'
-import type { Ports } from '../../../../src/api/http/ports.ts'
+import type { Ports } from '../../../../src/api/service/ports.ts'
 import type { Logger } from '../../../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../../../src/base/observability/stages.ts'
 import type { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'

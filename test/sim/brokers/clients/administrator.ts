@@ -1,5 +1,5 @@
 import { BY_OPERATOR } from '../../../services/access/open-access.ts'
-import type { Topics } from '../../../../src/api/http/ports.ts'
+import type { Topics } from '../../../../src/services/metadata/port/topics.ts'
 import type { TopicConfig } from '../../../../src/base/topic-settings.ts'
 import type { Random } from '../../../support/random.ts'
 import { TRACED } from '../../harness/trace.ts'

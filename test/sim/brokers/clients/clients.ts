@@ -1,4 +1,4 @@
-import type { Ports } from '../../../../src/api/http/ports.ts'
+import type { Ports } from '../../../../src/api/service/ports.ts'
 import type { Topic } from '../../../../src/base/topic.ts'
 import type { Random } from '../../../support/random.ts'
 import { Administrator, TEMPORARY_NAMES } from './administrator.ts'

@@ -1,4 +1,4 @@
-import type { Ports } from '../../../../src/api/http/ports.ts'
+import type { Ports } from '../../../../src/api/service/ports.ts'
 import { PROBLEMS } from '../../../../src/api/http/problem.ts'
 import type { Random } from '../../../support/random.ts'
 import { TRACED } from '../../harness/trace.ts'

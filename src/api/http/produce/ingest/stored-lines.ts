@@ -6,7 +6,7 @@ import type {
   TextOrBytes,
 } from '../../../../services/log/port/record.ts'
 import type { Topic } from '../../../../base/topic.ts'
-import type { Freshness, Log, ReadResult } from '../../ports.ts'
+import type { Freshness, Log, ReadResult } from '../../../../services/log/port/log.ts'
 import { retryFor } from '../../follow/retry.ts'
 import type { Timers } from '../../../../base/time/clock.ts'
 

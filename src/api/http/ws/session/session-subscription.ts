@@ -9,7 +9,7 @@ import { resolveCursor, resolvePlan, trimmedTo } from '../../follow/resolve-plan
 import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'
 import { CURSOR_PREFIX } from '../../follow/start-position.ts'
 import { findTarget } from '../../follow/target.ts'
-import type { Ports } from '../../ports.ts'
+import type { Ports } from '../../../service/ports.ts'
 import { type LookupContext, type RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { granted, type Credit, type CreditGrant } from '../credit.ts'

@@ -1,0 +1,25 @@
+import type { Audit } from '../../services/access/audit/events.ts'
+import type { Access } from '../../services/access/port.ts'
+import type { ConsumerGroups } from '../../services/groups/port/groups.ts'
+import type { Cluster } from '../../services/insight/port/cluster.ts'
+import type { Statistics } from '../../services/insight/port/statistics.ts'
+import type { Log } from '../../services/log/port/log.ts'
+import type { OperationsPort } from '../../services/metadata/port/operation.ts'
+import type { Topics } from '../../services/metadata/port/topics.ts'
+
+/**
+ * Everything that the gateway needs from the broker; tests pass fakes. Each call works at any broker, which forwards it
+ * to the leader if necessary. Errors are SynodErrors. A change with an author `by` can also fail with 'forbidden' or
+ * 'unauthenticated', because the metadata checks the author again when it applies the change.
+ */
+export interface Ports {
+  readonly log: Log
+  readonly topics: Topics
+  readonly cluster: Cluster
+  readonly operations: OperationsPort
+  readonly groups: ConsumerGroups
+  /** Reading this member or the next throws 'no-leader' until the broker belongs to a cluster. */
+  readonly access: Access
+  readonly statistics: Statistics
+  readonly audit: Audit
+}

@@ -1,0 +1,27 @@
+import type { BrokerId } from '../../../base/ids.ts'
+import type { BrokerHealth } from '../../../base/observability/health.ts'
+import type { BrokerStatus, Health, MemberStatus, StopCheck } from '../../../base/status.ts'
+import type { ClusterEvent, ClusterFeedOptions } from './cluster-events.ts'
+import type { Feed } from './feed.ts'
+
+export interface Cluster {
+  readonly broker: BrokerId
+  readonly clusterId: string
+  /** The name that an operator has given to the cluster. `clusterName` adds the default. */
+  name(): string | undefined
+  /** The controller, as far as this broker knows. */
+  controller(): BrokerId | undefined
+  featureLevel(): number | undefined
+  /** Its cost does not depend on the number of partitions, because even requests without credentials need it. */
+  brokers(): readonly MemberStatus[]
+  /** Like `brokers`, but also counts partitions, and asks each broker for its exact `leaderCount`. */
+  describe(): Promise<readonly BrokerStatus[]>
+  /** A snapshot and the recent history, then each change. It needs no majority. */
+  watch(options: ClusterFeedOptions): Feed<ClusterEvent>
+  /** Whether writes would continue without this broker. */
+  checkStop(broker: BrokerId): Promise<StopCheck>
+  /** A broker is ready once it has recovered its store and registered with the controller. */
+  health(): Health
+  /** Asks every member for its own view, and has it probe its links. */
+  gatherHealth(): Promise<readonly BrokerHealth[]>
+}

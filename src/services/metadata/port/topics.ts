@@ -1,0 +1,65 @@
+import type { BrokerId } from '../../../base/ids.ts'
+import type { PaxosState } from '../../../base/status.ts'
+import type { TopicConfig } from '../../../base/topic-settings.ts'
+import type { Topic, TopicQuery, TopicSpec } from '../../../base/topic.ts'
+import type { Episode } from '../../../consensus/trace/event.ts'
+import type { RecentPast } from '../../../consensus/trace/recent-past.ts'
+import type { Author } from '../../access/principal.ts'
+
+export interface Topics {
+  /**
+   * Asks the controller if the name is unknown here, so that it finds a topic that was just created. With
+   * `linearizable` it always asks, so that it also notices a deletion. Errors: 'no-leader', 'no-quorum'.
+   */
+  find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
+  /** Calls the listener with the topic now, and after each change of its settings or partition count. The result ends that. */
+  watch(name: string, listener: (topic: Topic) => void): () => void
+  list(query: TopicQuery): readonly Topic[]
+  /** An existing topic with a similar name. */
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined
+  /** Errors: 'topic-config-differs' {differences}, 'not-enough-brokers', 'invalid-config'. */
+  create(
+    name: string,
+    spec: TopicSpec,
+    by: Author,
+  ): Promise<{ readonly topic: Topic; readonly created: boolean }>
+  /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
+  alter(
+    name: string,
+    change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
+    ifRevision: number | undefined,
+    by: Author,
+  ): Promise<Topic>
+  /** Error: 'topic-not-found'. */
+  delete(name: string, ifRevision: number | undefined, by: Author): Promise<void>
+  /** The live state of each partition, from its leader. Unknown fields are undefined. */
+  describe(topic: Topic): Promise<readonly PartitionState[]>
+  /**
+   * Resolves when the transfer has begun. Errors: 'not-a-replica', 'not-enough-in-sync' if `to` cannot lead now,
+   * 'overloaded', 'no-leader', 'no-quorum'.
+   */
+  moveLeader(topic: Topic, partition: number, to: BrokerId): Promise<void>
+  /**
+   * Removes the records below `beforeOffset`, rounded down to the start of a batch, and resolves with the new start of
+   * the log. Errors: 'offset-out-of-range' {highWatermark}, 'no-leader', 'no-quorum', 'not-enough-in-sync',
+   * 'overloaded', 'draining', 'replica-damaged', 'outcome-unknown'.
+   */
+  trim(topic: Topic, partition: number, beforeOffset: number): Promise<number>
+  /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
+  paxos(topic: Topic, partition: number): Promise<PaxosState & RecentPast>
+  /**
+   * What the replicas have traced: first the kept history, then the news twice a second, which may be none. With `slot`,
+   * it includes the path of that slot if it was kept. Errors: 'topic-not-found' once the topic is deleted.
+   */
+  trace(topic: Topic, partition: number, slot: number | undefined): AsyncIterable<readonly Episode[]>
+}
+
+export interface PartitionState {
+  readonly partition: number
+  readonly leader: BrokerId | undefined
+  readonly replicas: readonly BrokerId[]
+  readonly inSync: readonly BrokerId[] | undefined
+  readonly logStart: number | undefined
+  readonly highWatermark: number | undefined
+  readonly sizeBytes: number | undefined
+}
