@@ -28,8 +28,7 @@ for (const archive of archives) {
         await eventually(async () => assert.deepEqual(await contents(broker.url), recorded))
         assert.equal((await produceNumbered(broker.url)).body['duplicate'], true)
         // The internal topic of consumer groups has an id too.
-        const nextId = recorded.some((item) => 'mode' in item) ? 't5' : 't4'
-        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).body['id'], nextId)
+        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).body['id'], 't5')
       } finally {
         await broker.stop()
       }
