@@ -9,7 +9,7 @@ import {
 } from '../../../services/log/port/record.ts'
 import type { PlacedDraft } from './append.ts'
 import { isJson, parseEnvelope, withoutBom, type Envelope, type Sliced } from './json-slices.ts'
-import { OPEN_BRACKET, skipBlank } from './json-syntax.ts'
+import { OPEN_BRACKET, skipBlank } from '../../../base/codec/json-syntax.ts'
 import {
   checkHeaders,
   checkUnicode,

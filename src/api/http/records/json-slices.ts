@@ -16,7 +16,7 @@ import {
   QUOTE,
   skipBlank,
   startsWith,
-} from './json-syntax.ts'
+} from '../../../base/codec/json-syntax.ts'
 
 /** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
 export const JSON_DEPTH_MAX = 32

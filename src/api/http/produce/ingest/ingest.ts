@@ -14,7 +14,7 @@ import {
   type AppendOptions,
 } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
-import { skipBlank } from '../../records/json-syntax.ts'
+import { skipBlank } from '../../../../base/codec/json-syntax.ts'
 import { partitionOfKey } from '../../records/topic-lookup.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { watchRequest } from '../../server/long-requests.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
-import { memberSources } from '../../src/cli/json-members.ts'
+import { memberSources } from '../../../src/cli/json-members.ts'
 
 describe('memberSources', () => {
   test('returns the source text of each value', () => {
