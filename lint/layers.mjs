@@ -44,7 +44,6 @@ export const ONLY = {
     ...PORTS,
     'src/consensus',
     ...inside('src/api/http', 'snippets console/served.ts docs/site/search-entry.ts'),
-    'src/cli/json-members.ts',
     CLIENT,
   ],
 }

@@ -1,4 +1,4 @@
-import { itemSources, memberSources } from '../../src/cli/json-members.ts'
+import { itemSources, memberSources } from '../../src/base/codec/json-syntax.ts'
 import type { GroupState, RecordState } from '../../src/services/groups/port/status.ts'
 import type { Schemas } from '../api/types.ts'
 import { bytesText, durationText, UNKNOWN } from '../ui/format.ts'

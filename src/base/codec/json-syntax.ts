@@ -1,7 +1,12 @@
 /*
- * Checks JSON (RFC 8259) without building it. The broker stores values as bytes, and JSON.parse needs half a second and
- * 100 MB for 4 MiB of tiny objects. The caller checks that the source is UTF-8.
+ * Checks and slices JSON (RFC 8259) without building it. The broker stores values as bytes, and JSON.parse needs half a second
+ * and 100 MB for 4 MiB of tiny objects. The caller checks that the source is UTF-8. This module also runs in browsers.
  */
+
+/** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
+export const JSON_DEPTH_MAX = 32
+/** Far more than a value in its envelope needs, and little enough for the stack. */
+const SLICED_DEPTH_MAX = 1_000
 
 export const QUOTE = 0x22
 export const COMMA = 0x2c
@@ -19,6 +24,8 @@ const LOWER_CASE = 0x20
 const LETTER_E = 0x65
 const LETTER_U = 0x75
 
+const encoder = new TextEncoder()
+const decoder = new TextDecoder()
 const ESCAPED = tableOf('"\\/bfnrt')
 const HEX = tableOf('0123456789abcdefABCDEF')
 const WORDS = ['true', 'false', 'null']
@@ -36,13 +43,55 @@ export class JsonFault extends Error {
 }
 
 /** Errors: JsonFault, unless the source is one JSON value that nests at most `depthMax` levels. */
-export function checkSyntax(source: Buffer, depthMax: number): void {
+export function checkSyntax(source: Uint8Array, depthMax: number): void {
   const end = skipBlank(source, endOfValue(source, skipBlank(source, 0), depthMax))
   if (end !== source.length) throw new JsonFault(end)
 }
 
+/** Whether the source is one JSON value that a record may have. */
+export function hasJsonSyntax(source: Uint8Array): boolean {
+  try {
+    checkSyntax(source, JSON_DEPTH_MAX)
+    return true
+  } catch (error) {
+    if (error instanceof JsonFault) return false
+    throw error
+  }
+}
+
+/**
+ * The source text of each member of a JSON object. Parsing and serializing would change long numbers and whitespace. If a
+ * name occurs twice, the last one wins. Errors: JsonFault.
+ */
+export function memberSources(object: string): Map<string, string> {
+  const parts = partsOf(object, OPEN_BRACE, CLOSE_BRACE)
+  const members = new Map<string, string>()
+  for (let index = 0; index < parts.length; index += 2)
+    members.set(JSON.parse(parts[index]!) as string, parts[index + 1]!)
+  return members
+}
+
+/** The source text of each item of a JSON array. Errors: JsonFault. */
+export function itemSources(array: string): string[] {
+  return partsOf(array, OPEN_BRACKET, CLOSE_BRACKET)
+}
+
+/** The items of an array, or the names and values of an object in turn. */
+function partsOf(container: string, open: number, close: number): string[] {
+  const source = encoder.encode(container)
+  checkSyntax(source, SLICED_DEPTH_MAX)
+  const parts: string[] = []
+  for (let start = skipPast(source, skipBlank(source, 0), open); source[start] !== close;) {
+    const end = endOfValue(source, start, SLICED_DEPTH_MAX)
+    parts.push(decoder.decode(source.subarray(start, end)))
+    start = skipBlank(source, end)
+    if (source[start] !== close) start = skipBlank(source, start + 1)
+  }
+  return parts
+}
+
 /** The position after the value that starts at `from`. Errors: JsonFault. */
-export function endOfValue(source: Buffer, from: number, depthMax: number): number {
+export function endOfValue(source: Uint8Array, from: number, depthMax: number): number {
   const first = byteAt(source, from)
   if (first === QUOTE) return endOfString(source, from)
   if (first === OPEN_BRACE) return endOfContainer(source, from, CLOSE_BRACE, depthMax)
@@ -52,7 +101,7 @@ export function endOfValue(source: Buffer, from: number, depthMax: number): numb
   throw new JsonFault(from)
 }
 
-export function skipBlank(source: Buffer, from: number): number {
+export function skipBlank(source: Uint8Array, from: number): number {
   for (let position = from; ; position++) {
     const byte = byteAt(source, position)
     if (byte !== 0x20 && byte !== 0x0a && byte !== 0x0d && byte !== 0x09) return position
@@ -60,13 +109,13 @@ export function skipBlank(source: Buffer, from: number): number {
 }
 
 /** Whether the ASCII `text` is at `from`. */
-export function startsWith(source: Buffer, from: number, text: string): boolean {
+export function startsWith(source: Uint8Array, from: number, text: string): boolean {
   for (let index = 0; index < text.length; index++)
     if (byteAt(source, from + index) !== text.charCodeAt(index)) return false
   return true
 }
 
-function endOfContainer(source: Buffer, from: number, close: number, depthMax: number): number {
+function endOfContainer(source: Uint8Array, from: number, close: number, depthMax: number): number {
   if (depthMax === 0) throw new JsonFault(from, true)
   let position = skipBlank(source, from + 1)
   if (byteAt(source, position) === close) return position + 1
@@ -81,12 +130,12 @@ function endOfContainer(source: Buffer, from: number, close: number, depthMax: n
   }
 }
 
-function skipPast(source: Buffer, position: number, expected: number): number {
+function skipPast(source: Uint8Array, position: number, expected: number): number {
   if (byteAt(source, position) !== expected) throw new JsonFault(position)
   return skipBlank(source, position + 1)
 }
 
-function endOfString(source: Buffer, from: number): number {
+function endOfString(source: Uint8Array, from: number): number {
   const { length } = source
   let position = from + 1
   while (position < length) {
@@ -100,7 +149,7 @@ function endOfString(source: Buffer, from: number): number {
 }
 
 /** `from` is the position after the backslash. */
-function endOfEscape(source: Buffer, from: number): number {
+function endOfEscape(source: Uint8Array, from: number): number {
   if (ESCAPED[byteAt(source, from)] === 1) return from + 1
   if (byteAt(source, from) !== LETTER_U) throw new JsonFault(from)
   for (let position = from + 1; position < from + 5; position++)
@@ -108,7 +157,7 @@ function endOfEscape(source: Buffer, from: number): number {
   return from + 5
 }
 
-function endOfNumber(source: Buffer, from: number): number {
+function endOfNumber(source: Uint8Array, from: number): number {
   let position = source[from] === MINUS ? from + 1 : from
   position = byteAt(source, position) === ZERO ? position + 1 : endOfDigits(source, position)
   if (byteAt(source, position) === DOT) position = endOfDigits(source, position + 1)
@@ -117,7 +166,7 @@ function endOfNumber(source: Buffer, from: number): number {
   return endOfDigits(source, position + (sign === PLUS || sign === MINUS ? 2 : 1))
 }
 
-function endOfDigits(source: Buffer, from: number): number {
+function endOfDigits(source: Uint8Array, from: number): number {
   let position = from
   while (isDigit(byteAt(source, position))) position++
   if (position === from) throw new JsonFault(from)
@@ -129,12 +178,12 @@ function isDigit(byte: number): boolean {
 }
 
 /** 0 after the end, which JSON allows nowhere. Reading beyond a buffer would make V8 choose slower code. */
-function byteAt(source: Buffer, position: number): number {
+function byteAt(source: Uint8Array, position: number): number {
   return position < source.length ? source[position]! : 0
 }
 
 function tableOf(characters: string): Uint8Array {
   const table = new Uint8Array(256)
-  for (const byte of Buffer.from(characters)) table[byte] = 1
+  for (const byte of encoder.encode(characters)) table[byte] = 1
   return table
 }

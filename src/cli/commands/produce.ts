@@ -3,7 +3,7 @@ import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { depthOf, memberSources } from '../json-members.ts'
+import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
 import { BATCH_LIMITS, LineSource } from '../line-source.ts'
 import { countText, type Output } from '../output.ts'
 import { recordProgressBar } from '../progress-bar.ts'
@@ -27,8 +27,6 @@ interface Stored {
 }
 
 const BATCH_RECORDS_MAX = BATCH_LIMITS.countMax
-/** Brokers reject the whole batch if one JSON value is nested deeper. */
-const JSON_DEPTH_MAX = 32
 
 export function addCommand(program: Command, output: Output): void {
   withClientOptions(
@@ -88,7 +86,7 @@ export async function produce(
  * a request body without a content type would.
  */
 function recordOf(line: string, lineNumber: number, options: ProduceOptions): string {
-  const isValue = options.text !== true && isJson(line) && depthOf(line) <= JSON_DEPTH_MAX
+  const isValue = options.text !== true && hasJsonSyntax(Buffer.from(line))
   const parts = [isValue ? `"value":${line}` : `"text":${JSON.stringify(line)}`]
   const key = options.keyField === undefined ? options.key : keyOf(line, options.keyField, lineNumber)
   if (key !== undefined) parts.push(`"key":${JSON.stringify(key)}`)
@@ -96,18 +94,18 @@ function recordOf(line: string, lineNumber: number, options: ProduceOptions): st
   return `{${parts.join(',')}}`
 }
 
-function isJson(line: string): boolean {
+function fieldSource(line: string, field: string): string | undefined {
   try {
-    JSON.parse(line)
-    return true
-  } catch {
-    return false
+    return memberSources(line).get(field)
+  } catch (error) {
+    if (error instanceof JsonFault) return undefined
+    throw error
   }
 }
 
 /** A number is used as it is written, because parsing would round a 64-bit id. */
 function keyOf(line: string, field: string, lineNumber: number): string {
-  const source = (/^\s*\{/.test(line) && isJson(line) ? memberSources(line).get(field) : undefined) ?? ''
+  const source = fieldSource(line, field) ?? ''
   if (source.startsWith('"')) return JSON.parse(source) as string
   if (/^[-\d]/.test(source)) return source
   throw new CommandError(

@@ -1,4 +1,4 @@
-import { memberSources } from '../json-members.ts'
+import { memberSources } from '../../base/codec/json-syntax.ts'
 import { printable } from '../output.ts'
 
 interface RecordLine {

@@ -7,7 +7,7 @@ import type {
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, NoResponseError } from '../http.ts'
-import { itemSources, memberSources } from '../json-members.ts'
+import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { topicPath } from '../topic-api.ts'
 
 export interface GroupName {

@@ -2,7 +2,7 @@
 import { progressName, redriveCommand, unredrivenText } from '../../services/groups/port/status.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson, NoResponseError, ProblemError } from '../http.ts'
-import { itemSources, memberSources } from '../json-members.ts'
+import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
 import { countText } from '../output.ts'
 import { retryFor } from '../retry.ts'
 import { getTopic, recordCount } from '../topic-api.ts'

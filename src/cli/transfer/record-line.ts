@@ -1,7 +1,7 @@
 import { hashPartition, type Partitioner } from '../../services/log/port/partitioner.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { memberSources } from '../json-members.ts'
+import { memberSources } from '../../base/codec/json-syntax.ts'
 
 /** One line of an export, prepared for sending. */
 export interface ImportedRecord {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
-import { memberSources } from '../../../src/cli/json-members.ts'
+import { itemSources, JsonFault, memberSources } from '../../../src/base/codec/json-syntax.ts'
 
 describe('memberSources', () => {
   test('returns the source text of each value', () => {
@@ -36,4 +36,14 @@ describe('memberSources', () => {
       ),
     )
   })
+})
+
+test('itemSources returns the source text of each item', () => {
+  assert.deepEqual(itemSources('[ {"é":"]"} ,1.0,[ ],"a" ]'), ['{"é":"]"}', '1.0', '[ ]', '"a"'])
+  assert.deepEqual(itemSources('[]'), [])
+})
+
+test('only a whole container of the expected kind is sliced', () => {
+  for (const text of ['[1]', '{"a":1', '{"a" 1}', '{} x', ''])
+    assert.throws(() => memberSources(text), JsonFault)
 })

@@ -10,6 +10,8 @@ import {
   COLON,
   COMMA,
   endOfValue,
+  hasJsonSyntax,
+  JSON_DEPTH_MAX,
   JsonFault,
   OPEN_BRACE,
   OPEN_BRACKET,
@@ -18,8 +20,6 @@ import {
   startsWith,
 } from '../../../base/codec/json-syntax.ts'
 
-/** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
-export const JSON_DEPTH_MAX = 32
 /** Up to this size, JSON.parse words a syntax error. Its message is better, but it builds all that precedes the error. */
 const EXPLAINED_BYTES_MAX = 64 * 1024
 /** A shorter string is skipped faster by a loop than by a call of `indexOf`. */
@@ -67,13 +67,7 @@ export function checkJson(source: Buffer, kind: JsonSource, levelsAround = 0): v
 
 /** Whether `checkJson` accepts the source. */
 export function isJson(source: Buffer): boolean {
-  try {
-    checkSyntax(source, JSON_DEPTH_MAX)
-    return isUtf8(source)
-  } catch (error) {
-    if (error instanceof JsonFault) return false
-    throw error
-  }
+  return hasJsonSyntax(source) && isUtf8(source)
 }
 
 /** Whether the source is a JSON object or array. Text such as `[info] started` is ruled out without an exception. */

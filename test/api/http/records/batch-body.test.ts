@@ -4,7 +4,7 @@ import fc from 'fast-check'
 
 import { SynodError } from '../../../../src/base/errors.ts'
 import { BATCH_RECORDS_MAX, parseBatch, parseRecord } from '../../../../src/api/http/records/batch-body.ts'
-import { JSON_DEPTH_MAX } from '../../../../src/api/http/records/json-slices.ts'
+import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
 
 function parse(text: string) {
   return parseBatch(Buffer.from(text))

@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { parseBatch } from '../../../../src/api/http/records/batch-body.ts'
-import { isJson, JSON_DEPTH_MAX, parseJson } from '../../../../src/api/http/records/json-slices.ts'
+import { JSON_DEPTH_MAX } from '../../../../src/base/codec/json-syntax.ts'
+import { isJson, parseJson } from '../../../../src/api/http/records/json-slices.ts'
 
 /** JSON text with blanks anywhere between its tokens. */
 const spaced = fc
