@@ -4,32 +4,29 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { UNKNOWN_CALLER } from '../../services/access/principal.ts'
 import { SynodError } from '../../base/errors.ts'
 import { Meter } from '../../services/access/limits/meter.ts'
-import { withAudit } from './api/audited-endpoint.ts'
-import type { Route } from './api/endpoint.ts'
-import { RouteTable } from './api/route-table.ts'
+import type { Exchange, NodeEndpoint } from './api/endpoint.ts'
+import { createApp, decodePath, serve, type App } from './app.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
-import type { Arrival, Gate } from './gate.ts'
+import type { Gate } from './gate.ts'
 import type { Problem } from './problem.ts'
 import type { ProduceParts } from './records/append.ts'
-import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/admission.ts'
 import type { BodyReader } from './server/body-reader.ts'
 import type { ConnectionAccount } from './server/connection-account.ts'
-import { admitAgain, rejectCredentialsInUrl } from './server/caller.ts'
+import { rejectCredentialsInUrl } from './server/caller.ts'
 import { sentToEventSource } from './server/event-stream.ts'
-import type { GatewayContext, RequestContext } from './server/context.ts'
-import { sendOptions, type OriginGuard } from './server/cors.ts'
-import { isChange } from './server/request-audit.ts'
-import { limitRequest } from './server/request-limits.ts'
-import { checkEncoding, parseQuery } from './server/request.ts'
+import type { GatewayContext } from './server/context.ts'
+import type { OriginGuard } from './server/cors.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
+import { NO_BODY, Steps, type OpenExchange } from './steps.ts'
 
 export const REQUEST_HEADERS_MAX = 64
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 
-/** Each route documents one of these types and accepts both. */
-const JSON_TYPES = ['application/json', 'application/merge-patch+json']
+/** The target of a POST that produces a record or a batch. Captures the topic and the last segment. */
+export const PRODUCE_TARGET = /^(?:https?:\/\/[^/?#]*)?\/v1\/topics\/([^/?]+)\/(records|batches)(?:\?|$)/
+const NO_QUERY: Exchange['query'] = new Map()
 const NO_PARAMS: readonly string[] = []
 /** The operations that respond with server-sent events. */
 const EVENT_STREAMS = new Set(
@@ -46,17 +43,14 @@ const EVENT_STREAMS = new Set(
   ),
 )
 
-/** The context while the dispatcher fills it in. */
-type UnroutedContext = Writable<RequestContext & Arrival>
-type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
-
-/** Routes each request to its endpoint, and turns errors into problem documents. */
+/** Passes each request to the Hono app or, if it produces, straight to its handler. Turns errors into problem documents. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
-  readonly #bodies: BodyReader
   readonly #origins: OriginGuard
   readonly #gate: Gate
-  readonly #table = new RouteTable(ENDPOINTS.map(withAudit))
+  readonly #app: App
+  readonly #record: Shortcut
+  readonly #batch: Shortcut
   /** Shared with WebSocket sessions, which also produce. */
   readonly produceParts: ProduceParts
   #requestCount = 0
@@ -64,8 +58,10 @@ export class Dispatcher {
   constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard, gate: Gate) {
     this.#origins = origins
     this.#gateway = gateway
-    this.#bodies = bodies
     this.#gate = gate
+    this.#app = createApp(ENDPOINTS, { gate, bodies })
+    this.#record = shortcut('record', gate, bodies)
+    this.#batch = shortcut('batch', gate, bodies)
     const admission = new Admission(gateway.options.storingBytesMax)
     this.produceParts = {
       creator: new TopicCreator(),
@@ -91,7 +87,13 @@ export class Dispatcher {
     const host = request.headers.host ?? 'localhost'
     const address = addresses.of(request)
     // No spread here: copying objects cost 5% of the leader's CPU time.
-    const context: UnroutedContext = {
+    const exchange: OpenExchange = {
+      incoming: request,
+      outgoing: response,
+      awaitsContinue,
+      query: NO_QUERY,
+      body: NO_BODY,
+      parts: this.produceParts,
       ports,
       options,
       closing,
@@ -114,24 +116,19 @@ export class Dispatcher {
       changes: undefined,
       operationId: '',
     }
-    if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
-    this.#handle(request, response, { context, awaitsContinue }).then(
-      () => options.traffic.responded(context.operationId, response.statusCode),
-      (error: unknown) =>
-        this.#gate.reject(request, context, {
-          error,
-          isIdempotent: (request.headers['idempotency-key'] ?? request.headers['producer-id']) !== undefined,
-          send: (problem) => this.#fail(request, response, context, problem),
-          abort: () => response.destroy(),
-        }),
-    )
+    if (closing.aborted) response.shouldKeepAlive = false
+    try {
+      this.#route(exchange).then(
+        () => options.traffic.responded(exchange.operationId, response.statusCode),
+        (error: unknown) => this.#reject(exchange, error),
+      )
+    } catch (error) {
+      this.#reject(exchange, error)
+    }
   }
 
-  async #handle(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { context, awaitsContinue }: { readonly context: UnroutedContext; readonly awaitsContinue: boolean },
-  ): Promise<void> {
+  #route(exchange: OpenExchange): Promise<void> {
+    const { incoming: request } = exchange
     if (request.rawHeaders.length > REQUEST_HEADERS_MAX * 2)
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
         hint: `Send at most ${REQUEST_HEADERS_MAX}.`,
@@ -140,74 +137,53 @@ export class Dispatcher {
       throw new SynodError('malformed-request', 'The request has no Host header.', {
         hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',
       })
-    const method = request.method ?? 'GET'
-    this.#origins.admit(request, response)
-    if (method === 'OPTIONS') {
-      const methods = this.#table.methods(context.path)
-      if (methods.length > 0) {
-        // A preflight has no credentials, so every caller is a stranger.
-        await this.#gate.pace(context)
-        setCommonHeaders(response, context)
-        return sendOptions(request, response, methods)
-      }
-    }
-    rejectCredentialsInUrl(request)
-    const { endpoint, queryNames, params } = this.#table.match(method, context.path)
-    context.operationId = endpoint.route.operationId
-    // Produce handlers write all headers at once, which is faster.
-    const isProduce = endpoint.body === 'record' || endpoint.body === 'batch'
-    if (!isProduce) setCommonHeaders(response, context)
-    // Nothing is parsed or looked up before this check, so a rejected caller learns nothing.
-    const waiting = this.#gate.admit(request, context, {
-      rule: endpoint.route.access,
-      target: { topic: params[0], group: params[1] },
-      limit: (meter) => limitRequest(meter, endpoint, response),
-      audit: !isProduce && isChange(endpoint.route) ? 'change' : 'secret-use',
-    })
-    if (waiting !== undefined) await waiting
-    const { meter } = context
-    const query = parseQuery(endpoint.ignoresQuery ? '' : context.search, queryNames)
-    context.params = params
-    context.rule = endpoint.route.access
-    const parts = this.produceParts
-    if (endpoint.route.request?.body !== undefined) checkEncoding(request)
-    if (endpoint.body === undefined)
-      return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
+    this.#origins.admit(request, exchange.outgoing)
+    // The preflight passes, so that a page gets to see this error.
+    if (request.method !== 'OPTIONS') rejectCredentialsInUrl(request)
+    // A small produce request is cheap enough that the app's 10 microseconds would show.
+    const target = request.method === 'POST' ? PRODUCE_TARGET.exec(request.url ?? '') : null
+    if (target === null) return serve(this.#app, exchange)
+    const { steps, handle } = target[2] === 'records' ? this.#record : this.#batch
+    const waiting = steps.admit(exchange, [decodePath(target[1]!)])
+    return waiting === undefined
+      ? steps.read(exchange, handle)
+      : waiting.then(() => steps.read(exchange, handle))
+  }
 
-    if (isProduce) parts.admission.check(meter.writer, Number(request.headers['content-length'] ?? 0))
-    const { changeCount } = context.longRequests
-    // A client could send the headers early, and the body after its key was revoked.
-    const recheck = (): void => {
-      if (context.longRequests.changeCount !== changeCount) admitAgain(context)
-    }
-    const kind = endpoint.body
-    const body = await this.#bodies.read(request, response, { kind, meter, awaitsContinue, recheck })
-    let leave: (() => void) | undefined
-    try {
-      recheck()
-      if (isProduce) leave = parts.admission.enter(meter.writer, body.bytes.length)
-      if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
-      await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })
-    } finally {
-      leave?.()
-      body.claim.release()
-    }
+  #reject(exchange: OpenExchange, error: unknown): void {
+    const { incoming, outgoing } = exchange
+    void this.#gate.reject(incoming, exchange, {
+      error,
+      isIdempotent: (incoming.headers['idempotency-key'] ?? incoming.headers['producer-id']) !== undefined,
+      send: (problem) => this.#fail(exchange, problem),
+      abort: () => outgoing.destroy(),
+    })
   }
 
   /** Sends the problem, unless the client has disconnected or the response has started. */
-  #fail(
-    request: IncomingMessage,
-    response: ServerResponse,
-    context: UnroutedContext,
-    problem: Problem,
-  ): void {
+  #fail(exchange: OpenExchange, problem: Problem): void {
+    const { incoming: request, outgoing: response } = exchange
     if (response.destroyed) return
     if (response.headersSent) return void response.destroy()
-    setCommonHeaders(response, context)
-    if (EVENT_STREAMS.has(context.operationId) && sentToEventSource(request, response, problem)) return
+    setCommonHeaders(response, exchange)
+    if (EVENT_STREAMS.has(exchange.operationId) && sentToEventSource(request, response, problem)) return
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
     sendProblem(request, response, problem, this.#gateway.options)
+  }
+}
+
+/** The way to a produce handler that bypasses the app. */
+interface Shortcut {
+  readonly steps: Steps
+  readonly handle: (exchange: Exchange) => Promise<void>
+}
+
+function shortcut(kind: 'record' | 'batch', gate: Gate, bodies: BodyReader): Shortcut {
+  const endpoint = ENDPOINTS.find(({ body }) => body === kind) as NodeEndpoint
+  return {
+    steps: new Steps(endpoint, { gate, bodies }),
+    handle: (exchange) => endpoint.handle(exchange.incoming, exchange.outgoing, exchange, exchange),
   }
 }
 
@@ -217,17 +193,4 @@ function splitTarget(target: string): [path: string, search: string] {
   const mark = local.indexOf('?')
   if (mark === -1) return [local === '' ? '/' : local, '']
   return [mark === 0 ? '/' : local.slice(0, mark), local.slice(mark + 1)]
-}
-
-/** A body without a content type, or with curl's default type, counts as JSON. */
-function checkJsonType(request: IncomingMessage, route: Route, body: Buffer): void {
-  const type = namedContentType(request.headers['content-type'])
-  if (type === undefined || (body.length === 0 && route.request?.body?.required !== true)) return
-  if (JSON_TYPES.includes((type.split(';', 1)[0] ?? '').trim().toLowerCase())) return
-  const [documented] = Object.keys(route.request?.body?.content ?? {})
-  throw new SynodError(
-    'unsupported-media-type',
-    `The content type '${type.slice(0, 100)}' is not supported.`,
-    { hint: `Send JSON with Content-Type: ${documented}.` },
-  )
 }

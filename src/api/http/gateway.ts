@@ -9,7 +9,7 @@ import { Listener } from '../../base/listener/listener.ts'
 import { UsageTable } from '../../services/access/limits/usage.ts'
 import { SYSTEM_CLOCK } from '../../base/time/clock.ts'
 import { invariant } from '../../base/invariant.ts'
-import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { Dispatcher, PRODUCE_TARGET, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { Gate } from './gate.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from '../service/ports.ts'
@@ -34,8 +34,6 @@ export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 've
 
 /** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
-
-const PRODUCE_PATH = /\/v1\/topics\/[^/?]*\/(?:records|batches)(?:\?|$)/
 
 /** The broker's public server for HTTP and WebSocket. */
 export class Gateway {
@@ -183,7 +181,7 @@ export class Gateway {
     }
     // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
     // that a connection buffers only one.
-    if (earlier === undefined || (request.method === 'POST' && PRODUCE_PATH.test(request.url ?? '')))
+    if (earlier === undefined || (request.method === 'POST' && PRODUCE_TARGET.test(request.url ?? '')))
       dispatch()
     else earlier.once('close', dispatch)
   }

@@ -5,11 +5,9 @@ import { gzipSync } from 'node:zlib'
 
 import { SynodError } from '../../../src/base/errors.ts'
 import { answerTo, openGateway, openWithTopic, problem } from './support/open-gateway.ts'
-import type { Endpoint } from '../../../src/api/http/api/endpoint.ts'
-import { honoEndpoint } from '../../../src/api/http/api/hono-endpoint.ts'
-import { RouteTable } from '../../../src/api/http/api/route-table.ts'
+import { endpoint, type Endpoint } from '../../../src/api/http/api/endpoint.ts'
+import { createApp } from '../../../src/api/http/app.ts'
 import { ENDPOINTS } from '../../../src/api/http/docs/endpoints.ts'
-import { produceRecord } from '../../../src/api/http/produce/produce.ts'
 
 test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
   const { api } = await openGateway(t)
@@ -20,6 +18,7 @@ test('an unknown path returns 404, and an unknown method 405 with Allow', async 
     '/v2/topics',
     '/v1/topics/a/b',
     '/v1/topics/a/records/',
+    '/%761/topics',
     '//livez',
   ])
     await api.get(path).expect(problem('not-found'))
@@ -199,12 +198,10 @@ test('an incomplete endpoint does not compile, and a duplicate route is rejected
   const { route } = ENDPOINTS[0]!
   // @ts-expect-error The handler is missing.
   const withoutHandler: Endpoint = { route }
-  // @ts-expect-error The handler needs a body, but `body` is not set.
-  const withoutBody: Endpoint = { route, handle: produceRecord }
   const { access: _, ...undeclared } = route
   // @ts-expect-error The route does not say who may call it.
   const withoutAccess: Endpoint = { route: undeclared, handle: () => Promise.resolve() }
   // @ts-expect-error The same holds for an endpoint that Hono serves.
-  honoEndpoint({ route: undeclared, handle: () => new Response() as never })
-  assert.throws(() => new RouteTable([withoutHandler, withoutBody, withoutAccess]), /same method and path/)
+  endpoint({ route: undeclared, handle: () => new Response() as never })
+  assert.throws(() => createApp([withoutHandler, withoutAccess], {} as never), /same method and path/)
 })

@@ -1,8 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { TICKET_LIFETIME_MS } from '../../../services/access/tickets.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems, responseHeaders } from '../api/responses.ts'
 import { time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
@@ -42,7 +41,7 @@ const cookieHeaders = responseHeaders.extend({
 })
 
 export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/tickets',

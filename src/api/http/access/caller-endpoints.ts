@@ -2,8 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { explainRules, RULE_OUTCOMES } from '../../../services/access/rule-outcomes.ts'
 import { TOKEN_LIFETIME_MS } from '../../../services/access/tokens.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
@@ -71,7 +70,7 @@ const tokenSchema = z
   .openapi('Token')
 
 export const CALLER_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/whoami',
@@ -100,7 +99,7 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
       )
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/tokens',

@@ -4,9 +4,8 @@ import type { Issuer } from '../../../services/access/issuers.ts'
 import type { Access, Propagated } from '../../../services/access/port.ts'
 import { authorOf } from '../../../services/access/principal.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, requiredTag } from '../api/etag.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { timeText } from '../records/timestamp.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/caller.ts'
@@ -41,7 +40,7 @@ const ISSUER_SPEC = {
 }
 
 export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'put',
       path: '/v1/issuers/{issuer}',
@@ -73,7 +72,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       return c.json(changedIssuerJson(stored), stored.isNew ? 201 : 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/issuers',
@@ -92,7 +91,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ items: access.issuers().map((issuer) => issuerWithStatus(issuer, access)) }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/issuers/{issuer}',
@@ -115,7 +114,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       return c.json(issuerWithStatus(issuer, c.env.ports.access), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: '/v1/issuers/{issuer}',
@@ -137,7 +136,7 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       return c.json(changedIssuerJson(deleted), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: RESOURCE_METADATA_PATH,

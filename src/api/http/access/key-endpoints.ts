@@ -4,9 +4,8 @@ import { KEY_ID, type Key } from '../../../services/access/keys.ts'
 import type { Propagated } from '../../../services/access/port.ts'
 import { ANONYMOUS, authorOf, KEY_NAME } from '../../../services/access/principal.ts'
 import { SynodError } from '../../../base/errors.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { listSchema, time } from '../api/schemas.ts'
@@ -67,7 +66,7 @@ const KEY_SPEC = { name: 'shop', grants: ['produce:orders', 'read:stock-*'] }
 const KEY_CHANGE = { grants: ['produce:orders'] }
 
 export const KEY_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/keys',
@@ -95,7 +94,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ key: created.text, ...changedKeyJson(created) }, 201)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/keys',
@@ -120,7 +119,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ items: found.slice(0, limit).map(keyJson), nextPageToken }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/keys/{key}',
@@ -148,7 +147,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       )
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'patch',
       path: '/v1/keys/{key}',
@@ -183,7 +182,7 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       return c.json(changedKeyJson(altered), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: '/v1/keys/{key}',

@@ -3,8 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { authorOf } from '../../../services/access/principal.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { BROKERS_PER_CLUSTER_MAX } from '../../../base/ids.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { operationJson } from '../api/operation-json.ts'
 import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
 import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
@@ -63,7 +62,7 @@ const recoverySchema = z
 
 /** Changes that concern the partitions of the whole cluster. */
 export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/cluster/rebalance',
@@ -83,7 +82,7 @@ export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ moves: texts }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/cluster/rebalance',
@@ -104,7 +103,7 @@ export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/cluster/recovery',

@@ -4,8 +4,7 @@ import { permits } from '../../../services/access/requirements.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../../base/ids.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
-import type { Endpoint, Route } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -15,6 +14,7 @@ import {
   textResponse,
   UNREACHABLE,
 } from '../api/responses.ts'
+import { RequestCaller } from '../server/caller.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
 import { brokerJson } from './to-json.ts'
@@ -29,7 +29,7 @@ const clusterChangeSchema = z
   .openapi('ClusterChange')
 
 export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/cluster',
@@ -45,7 +45,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => c.json(clusterJson(c.env), 200),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'patch',
       path: '/v1/cluster',
@@ -73,7 +73,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       return c.json(clusterJson(c.env), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/brokers',
@@ -91,7 +91,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => c.json({ items: await describeBrokers(c.env) }, 200),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/brokers/{broker}',
@@ -141,7 +141,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     description:
       'The startup probe. It fails while the broker recovers its data from disk, which can take a while.',
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/metrics',
@@ -206,7 +206,7 @@ function probe(route: Probe): Endpoint {
   const headers = responseHeaders.extend({
     'Synod-Cluster': z.string().describe('The id of the broker’s cluster. Empty until it has joined one.'),
   })
-  return honoEndpoint({
+  return endpoint({
     route: {
       ...route,
       method: 'get',
@@ -220,7 +220,8 @@ function probe(route: Probe): Endpoint {
     },
     handle: (c) => {
       // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
-      const isShown = c.env.isLocal || permits(c.env.principal.grants, 'observe')
+      const isShown =
+        new RequestCaller(c.env.incoming, c.env.address).isLocal || permits(c.env.principal.grants, 'observe')
       const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
         isClosing: c.env.closing.aborted,
         isShown,

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import type { BrokerHealth } from '../../../base/observability/health.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint } from '../api/endpoint.ts'
 import { jsonResponse, problems } from '../api/responses.ts'
 import { brokerIdSchema, count } from '../api/schemas.ts'
 
@@ -59,7 +59,7 @@ const clusterHealthSchema = z
   .object({ broker: brokerIdSchema('The responding broker.'), items: z.array(brokerHealthSchema) })
   .openapi('ClusterHealth')
 
-export const HEALTH_ENDPOINT = honoEndpoint({
+export const HEALTH_ENDPOINT = endpoint({
   route: {
     method: 'get',
     path: '/v1/cluster/health',

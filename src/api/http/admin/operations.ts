@@ -5,8 +5,7 @@ import { SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { brokerId, type BrokerId } from '../../../base/ids.ts'
 import type { Operation } from '../../../services/metadata/port/operation.ts'
 import { operationListSchema, operationSchema, replicasSchema } from '../api/cluster-schemas.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { operationJson } from '../api/operation-json.ts'
 import { brokerParams, integerParameter, partitionParams } from '../api/parameters.ts'
 import {
@@ -49,7 +48,7 @@ const operationParams = z.object({
 
 /** Long-running changes. Each request returns at once, with an operation that shows the progress. */
 export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'put',
       path: '/v1/topics/{topic}/partitions/{partition}/replicas',
@@ -85,7 +84,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: '/v1/brokers/{broker}',
@@ -115,7 +114,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/brokers/{broker}/drain',
@@ -135,7 +134,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: '/v1/brokers/{broker}/drain',
@@ -158,7 +157,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.body(null, 204)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/cluster/upgrade',
@@ -178,7 +177,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.body(null, 204)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/operations',
@@ -208,7 +207,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ items: found.map(operationJson) }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/operations/{operation}',
@@ -232,7 +231,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       })
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/operations/{operation}/cancel',

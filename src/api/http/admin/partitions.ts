@@ -2,8 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import type { BrokerId } from '../../../base/ids.ts'
 import { paxosSchema } from '../api/cluster-schemas.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { linearizable, partitionParams, redirect, ticket } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -24,7 +23,7 @@ import { leaderAddress } from '../server/response.ts'
 import { paxosJson } from './to-json.ts'
 
 export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/partitions/{partition}/offsets',
@@ -89,7 +88,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       return c.json(offset === undefined ? body : { ...body, offset }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/partitions/{partition}/paxos',
@@ -122,7 +121,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
     request: { params: partitionParams, query: z.object({ slot: slotSchema, ticket }) },
     responses: problems(...PARTITION_MISSING, 'no-leader', 'draining'),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/partitions/{partition}/leader',
@@ -157,7 +156,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ broker }, 202)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: '/v1/topics/{topic}/partitions/{partition}/trim',

@@ -4,8 +4,7 @@ import { permits } from '../../../services/access/requirements.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { Rates } from '../../../services/insight/port/statistics.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
 import { jsonResponse, problems, TOPIC_MISSING } from '../api/responses.ts'
 import { histogramSchema, ratesSchema } from '../api/statistics-schemas.ts'
@@ -63,7 +62,7 @@ const histogramQuery = z.object({
 })
 
 export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/rates',
@@ -103,7 +102,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
       )
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/histogram',

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { IMPACTS } from '../../../base/status.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems } from '../api/responses.ts'
 import { count, partitionNumber, topicNameSchema } from '../api/schemas.ts'
@@ -42,7 +42,7 @@ const stopCheckSchema = z
   })
   .openapi('StopCheck')
 
-export const STOP_CHECK_ENDPOINT = honoEndpoint({
+export const STOP_CHECK_ENDPOINT = endpoint({
   route: {
     method: 'get',
     path: '/v1/brokers/{broker}/stop-check',

@@ -4,7 +4,7 @@ import { patternsOf } from '../../../services/access/grants.ts'
 import { permits } from '../../../services/access/requirements.ts'
 import type { TopicStats } from '../../../services/insight/port/statistics.ts'
 import { TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { booleanParameter } from '../api/parameters.ts'
 import { jsonResponse, problems } from '../api/responses.ts'
@@ -42,7 +42,7 @@ const topicListQuery = listQuery.extend({
   stats: booleanParameter('`true` adds `stats` to each topic, and `totals` to the page.', 'false'),
 })
 
-export const LIST_TOPICS_ENDPOINT = honoEndpoint({
+export const LIST_TOPICS_ENDPOINT = endpoint({
   route: {
     method: 'get',
     path: '/v1/topics',

@@ -2,9 +2,8 @@ import { z } from '@hono/zod-openapi'
 
 import { authorOf } from '../../../services/access/principal.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -27,7 +26,7 @@ const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
 
 export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
   LIST_TOPICS_ENDPOINT,
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'put',
       path: '/v1/topics/{topic}',
@@ -61,7 +60,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       return created ? c.json(body, 201) : c.json(body, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}',
@@ -89,7 +88,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       return c.json(await describe(c.env, topic), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'patch',
       path: '/v1/topics/{topic}',
@@ -131,7 +130,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       return c.json(await describe(c.env, topic), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: '/v1/topics/{topic}',

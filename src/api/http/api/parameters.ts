@@ -4,7 +4,7 @@ import { topicNameSchema } from './schemas.ts'
 
 const partitionParameter = z
   .string()
-  .regex(/^\d{1,5}$/)
+  .regex(/^\d{1,5}$/, 'expected a partition number, such as 0')
   .openapi({
     type: 'integer',
     format: 'int32',
@@ -41,14 +41,12 @@ export function integerParameter(
   description: string,
   bounds: { readonly min: number; readonly max: number; readonly default?: number },
 ) {
+  const expected = `expected an integer from ${bounds.min} to ${bounds.max}`
   return z
     .string()
-    .regex(/^\d{1,16}$/)
+    .regex(/^\d{1,16}$/, expected)
     .transform(Number)
-    .refine(
-      (value) => value >= bounds.min && value <= bounds.max,
-      `expected an integer from ${bounds.min} to ${bounds.max}`,
-    )
+    .refine((value) => value >= bounds.min && value <= bounds.max, expected)
     .optional()
     .openapi({
       type: 'integer',

@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { ERROR_CODES } from '../../../base/errors.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
-import { TOPIC_NAME } from '../../../base/topic.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'
 import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
@@ -36,7 +36,7 @@ export const brokerIdSchema = (description: string) => z.string().openapi({ desc
 
 export const topicNameSchema = z
   .string()
-  .regex(TOPIC_NAME)
+  .regex(TOPIC_NAME, TOPIC_NAME_HINT)
   .openapi({ description: 'The name of a topic.', example: 'orders' })
 
 export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })

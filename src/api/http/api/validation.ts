@@ -17,8 +17,30 @@ interface FieldError {
   readonly detail: string
 }
 
-export function parameterError({ issues: [issue] }: z.ZodError): SynodError {
-  return new SynodError('invalid-parameter', `'${issue?.path.join('.')}' is invalid: ${issue?.message}.`)
+/** Replaces zod's own messages, which speak of patterns and types. */
+const NO_MESSAGE = { error: () => '' }
+
+/**
+ * Validates the path parameters, the query or the headers of a request. The message of the failed check becomes the hint:
+ * either a sentence, or 'expected …'. Errors: 'invalid-parameter'.
+ */
+export function validateParameters<Schema extends z.ZodType<object>>(
+  schema: Schema,
+  given: Readonly<Record<string, unknown>>,
+): z.output<Schema> {
+  const result = schema.safeParse(given, NO_MESSAGE)
+  if (result.success) return result.data
+  const issue = result.error.issues[0]!
+  const name = String(issue.path[0])
+  const text = given[name]
+  if (typeof text !== 'string') throw new SynodError('invalid-parameter', `The request needs '${name}'.`)
+  const hint =
+    issue.code === 'invalid_value'
+      ? unknownWordHint(name, text, issue.values.map(String))
+      : issue.message.replace(/^expected (.*)/, `${name} must be $1.`) || undefined
+  throw new SynodError('invalid-parameter', `'${text.slice(0, 260)}' is not a valid value for '${name}'.`, {
+    hint,
+  })
 }
 
 /** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */
@@ -66,7 +88,7 @@ function fieldErrors(issue: z.core.$ZodIssue, hasSettings: boolean): FieldError[
     {
       pointer: pointer(path),
       code,
-      detail: `${subject} is invalid: ${issue.message.replace('Invalid input: ', '')}.`,
+      detail: `${subject} is invalid: ${issue.message.replace(/^Invalid input: |\.$/g, '')}.`,
     },
   ]
 }

@@ -14,8 +14,7 @@ import { STATISTICS_ENDPOINTS } from '../admin/statistics.ts'
 import { HEALTH_ENDPOINT } from '../admin/health.ts'
 import { STOP_CHECK_ENDPOINT } from '../admin/stop-check.ts'
 import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
 import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
 import { GROUP_ENDPOINTS } from '../groups/groups.ts'
@@ -61,7 +60,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...BROWSER_ENDPOINTS,
   ...KEY_ENDPOINTS,
   ...ISSUER_ENDPOINTS,
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/openapi.json',
@@ -77,7 +76,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => c.json((openapi ??= { ...openapiDocument(ENDPOINTS) }), 200),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/openapi.yaml',
@@ -93,7 +92,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (c) => c.body((yaml ??= openapiYaml()), 200, { 'Content-Type': 'application/yaml' }),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/asyncapi.json',

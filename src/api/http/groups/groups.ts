@@ -6,9 +6,8 @@ import type { GroupConfig } from '../../../services/groups/port/settings.ts'
 import type { GroupState } from '../../../services/groups/port/status.ts'
 import type { ChangeOf } from '../../../base/settings.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { memberNameSchema } from '../api/group-schemas.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { topicParams } from '../api/parameters.ts'
 import {
@@ -63,7 +62,7 @@ const groupListQuery = listQuery.extend({
 })
 
 export const GROUP_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/groups',
@@ -81,7 +80,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: '/v1/topics/{topic}/groups',
@@ -101,7 +100,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return c.json(await list(c.env, topic, c.req.valid('query')), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'put',
       path: GROUP_PATH,
@@ -134,7 +133,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return created ? c.json(body, 201) : c.json(body, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: GROUP_PATH,
@@ -157,7 +156,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return c.json(groupStatusJson(status), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'patch',
       path: GROUP_PATH,
@@ -189,7 +188,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return c.json(groupInfoJson(ref.topic, group), 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: GROUP_PATH,
@@ -212,7 +211,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       return c.body(null, 204)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'delete',
       path: `${GROUP_PATH}/members/{member}`,

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { LAG_HISTORY } from '../../../services/groups/port/status.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint } from '../api/endpoint.ts'
 import { jsonResponse, problems } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
@@ -22,7 +22,7 @@ const lagSchema = z
   })
   .openapi('GroupLag')
 
-export const LAG_ENDPOINT = honoEndpoint({
+export const LAG_ENDPOINT = endpoint({
   route: {
     method: 'get',
     path: `${GROUP_PATH}/lag`,

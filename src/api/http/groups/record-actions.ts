@@ -8,9 +8,8 @@ import {
   type RecordId,
   type RecordState,
 } from '../../../services/groups/port/status.ts'
-import type { Endpoint } from '../api/endpoint.ts'
 import { recordIdsSchema } from '../api/group-schemas.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { count } from '../api/schemas.ts'
 import { checkDistinct, parseRecordId } from '../records/group-fields.ts'
@@ -54,7 +53,7 @@ const unparkedSchema = z
   .openapi('Unparked')
 
 export const ACTION_ENDPOINTS: readonly Endpoint[] = [
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: `${GROUP_PATH}/records`,
@@ -79,7 +78,7 @@ export const ACTION_ENDPOINTS: readonly Endpoint[] = [
       return c.json({ changed }, 200)
     },
   }),
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'post',
       path: `${GROUP_PATH}/parked`,

@@ -12,8 +12,7 @@ import {
 } from '../../../services/groups/port/status.ts'
 import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
-import type { Endpoint } from '../api/endpoint.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
 import { jsonResponse, problems } from '../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
@@ -116,7 +115,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: (_, response, context, { query }) => list(response, context, query, 'parked'),
   },
-  honoEndpoint({
+  endpoint({
     route: {
       method: 'get',
       path: `${GROUP_PATH}/errors`,

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import type { GroupPosition } from '../../../services/groups/port/status.ts'
 import type { Topic } from '../../../base/topic.ts'
-import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { endpoint } from '../api/endpoint.ts'
 import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
 import { bounded, count, partitionNumber } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
@@ -55,7 +55,7 @@ const resultSchema = z
   })
   .openapi('GroupSeekResult')
 
-export const SEEK_ENDPOINT = honoEndpoint({
+export const SEEK_ENDPOINT = endpoint({
   route: {
     method: 'post',
     path: `${GROUP_PATH}/seek`,

@@ -11,8 +11,6 @@ import { pluck, upTo } from '../../../support/lists.ts'
 import { failWith, fakeContext, fakePorts } from '../fakes.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { RouteTable } from '../../../../src/api/http/api/route-table.ts'
-import { READ_ENDPOINTS } from '../../../../src/api/http/read/endpoints.ts'
 import { parseQuery } from '../../../../src/api/http/server/request.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
@@ -28,7 +26,7 @@ async function startStreams(t: TestContext, timers?: Timers) {
     const params = [path.split('/')[3] ?? '']
     const context = { ...fakeContext(ports, errors), closing: closing.signal, path, search, params }
     const serve = async () => {
-      const query = parseQuery(search, new RouteTable(READ_ENDPOINTS).match('GET', path).queryNames)
+      const query = parseQuery(search, ['from', 'follow', 'partition', 'consistency', 'redirect'])
       await handleStream(request, response, context, { query, ...(timers && { timers }) })
     }
     serve().catch((error: unknown) => {

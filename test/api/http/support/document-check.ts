@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict'
 
-import { SynodError } from '../../../../src/base/errors.ts'
-import { RouteTable } from '../../../../src/api/http/api/route-table.ts'
 import { ENDPOINTS } from '../../../../src/api/http/docs/endpoints.ts'
 import { COMMON_CODES } from '../../../../src/api/http/api/responses.ts'
 import { problemSchema } from '../../../../src/api/http/api/schemas.ts'
 
-const table = new RouteTable(ENDPOINTS)
 const PAGES = /^\/(?:(?:docs|problems)(?:\/[\w.-]+)*)?$/
 
 interface SeenResponse {
@@ -39,14 +36,13 @@ export function checkAgainstDocument(method: string, path: string, response: See
 }
 
 function responsesOf(method: string, path: string): ReadonlyMap<string, DocumentedResponse> | undefined {
-  try {
-    const { route } = table.match(method, path.split('?', 1)[0] ?? '').endpoint
-    if (route.hide === true) return undefined
-    return new Map(Object.entries(route.responses as Record<string, DocumentedResponse>))
-  } catch (error) {
-    if (error instanceof SynodError) return undefined
-    throw error
-  }
+  const route = ENDPOINTS.map((endpoint) => endpoint.route).find(
+    (each) =>
+      each.method === method.toLowerCase() &&
+      each.hide !== true &&
+      new RegExp(`^${each.path.replaceAll(/\{\w+\}/g, '[^/?]+')}(?:\\?|$)`).test(path),
+  )
+  return route && new Map(Object.entries(route.responses as Record<string, DocumentedResponse>))
 }
 
 function checkProblem(

@@ -44,7 +44,7 @@ RIGHT_REJECTIONS = re.compile(
             # The format date-time has no bounds.
             "is not a time from 1970 to 9999",
             # Schemathesis guesses that an issuer's field `issuer` is the path parameter. That is its `name`.
-            "^'issuer' is invalid: Invalid string: must match",
+            "is not a valid value for 'issuer'",
             # A pattern cannot limit a duration that has a unit.
             "is not a valid value for 'delay'",
             # This depends on the group's mode.

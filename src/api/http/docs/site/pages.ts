@@ -3,8 +3,7 @@ import { etag } from 'hono/etag'
 
 import { ERROR_CODES, SynodError } from '../../../../base/errors.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
-import type { Endpoint } from '../../api/endpoint.ts'
-import { honoEndpoint } from '../../api/hono-endpoint.ts'
+import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { CONSOLE_PATH, pageRoute } from '../../console/endpoints.ts'
 import { builtFile, unzipped } from '../../console/files.ts'
 import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from '../../console/page.ts'
@@ -48,8 +47,8 @@ export function pageEndpoints(all: () => readonly Endpoint[]): Endpoint[] {
     ),
     page(FRAMES_PATH, apiSidebar, framesPage),
     page('/docs/api/{operation}', apiSidebar, (context) => {
-      const endpoint = find(context, documented(), ({ route }) => route.operationId, 'operation', '/docs/api')
-      return operationPage(endpoint, hintUrl(context), context.principal.isOpen !== true)
+      const found = find(context, documented(), ({ route }) => route.operationId, 'operation', '/docs/api')
+      return operationPage(found, hintUrl(context), context.principal.isOpen !== true)
     }),
     page('/problems', problemSidebar, problemIndex),
     page('/problems/{code}', problemSidebar, (context) =>
@@ -76,7 +75,7 @@ function find<Item>(
 }
 
 function page(path: string, sidebar: () => Sidebar, render: (context: RequestContext) => Page): Endpoint {
-  return honoEndpoint({
+  return endpoint({
     route: { ...pageRoute(path), middleware: etag(), responses: { 200: { description: 'The page.' } } },
     handle: (c) => {
       const content = render(c.env)

@@ -1,0 +1,170 @@
+import { getRequestListener } from '@hono/node-server'
+import { z } from '@hono/zod-openapi'
+import { Hono, type Handler, type MiddlewareHandler } from 'hono'
+
+import { SynodError } from '../../base/errors.ts'
+import { invariant } from '../../base/invariant.ts'
+import { ALREADY_SENT, type Endpoint, type Route } from './api/endpoint.ts'
+import { validateBody, validateParameters } from './api/validation.ts'
+import type { Gate } from './gate.ts'
+import type { BodyReader } from './server/body-reader.ts'
+import { sendOptions } from './server/cors.ts'
+import { auditSuccess, checkRecordable, isChange } from './server/request-audit.ts'
+import { setCommonHeaders } from './server/response.ts'
+import { Steps, type OpenExchange } from './steps.ts'
+
+interface Env {
+  readonly Bindings: OpenExchange
+}
+
+export type App = Hono<Env>
+
+/** Serves all endpoints. Each gets the same chain: caller, query and body, audit, validation, handler. */
+export function createApp(
+  endpoints: readonly Endpoint[],
+  parts: { readonly gate: Gate; readonly bodies: BodyReader },
+): App {
+  // Hono would decode the path. `/%761/…` would then reach the API, unseen by the checks of origins, which look for `/v1/`.
+  const app = new Hono<Env>({ getPath: (_, options) => options!.env!.path })
+  const methodsByPath = new Map<string, string[]>()
+  for (const endpoint of endpoints) {
+    const { route } = endpoint
+    const path = route.path.replaceAll(/\{(\w+)\}/g, ':$1')
+    const method = route.method.toUpperCase()
+    const methods = methodsByPath.get(path) ?? []
+    invariant(!methods.includes(method), 'Two endpoints have the same method and path.')
+    methodsByPath.set(path, [...methods, method])
+    for (const handler of chainOf(endpoint, new Steps(endpoint, parts))) app.on(method, path, handler)
+  }
+  for (const [path, methods] of methodsByPath) app.all(path, otherMethods(methods, parts.gate))
+  app.notFound((c) => {
+    throw new SynodError('not-found', `There is nothing at '${c.env.path.slice(0, 300)}'.`)
+  })
+  // The dispatcher reports all errors, because produce requests bypass the app.
+  app.onError((error) => {
+    throw error
+  })
+  return app
+}
+
+function chainOf(endpoint: Endpoint, steps: Steps): Handler<Env>[] {
+  const { route } = endpoint
+  const paramNames = Array.from(route.path.matchAll(/\{(\w+)\}/g), ([, name]) => name!)
+  const caller: MiddlewareHandler<Env> = async (c, next) => {
+    await steps.admit(
+      c.env,
+      paramNames.map((name) => c.req.param(name) ?? ''),
+    )
+    await next()
+  }
+  const input: MiddlewareHandler<Env> = (c, next) => steps.read(c.env, next)
+  const common = [caller, input, ...(isChange(route) ? [audit(route)] : [])]
+  if ('handler' in endpoint)
+    return [...common, validation(route), headLength, ...[route.middleware ?? []].flat(), endpoint.handler]
+  return [
+    ...common,
+    ({ env }) => endpoint.handle(env.incoming, env.outgoing, env, env).then(() => ALREADY_SENT),
+  ]
+}
+
+/** Records the success of a change. The gate records all errors. */
+function audit(route: Route): MiddlewareHandler<Env> {
+  return async ({ env }, next) => {
+    for (const [name, value] of env.query) env.changes?.set(name, value)
+    // Only PUT introduces a name. Whatever has such a name from an earlier version can still be deleted.
+    if (route.method === 'put') checkRecordable(env.params)
+    await next()
+    auditSuccess(env, route.operationId)
+  }
+}
+
+/**
+ * Applies the route's schemas. The validators of `@hono/zod-openapi` would parse the query a second time and read the body
+ * outside the gateway's limits, and they take three times as long as the rest of the app.
+ */
+function validation({ request: { params, query, headers, body } = {} }: Route): MiddlewareHandler<Env> {
+  const [media] = Object.values(body?.content ?? {})
+  const schema = media !== undefined && 'schema' in media ? media.schema : undefined
+  return ({ req, env }, next) => {
+    if (query instanceof z.ZodObject)
+      req.addValidatedData('query', validateParameters(query, Object.fromEntries(env.query)))
+    if (params instanceof z.ZodObject) req.addValidatedData('param', validateParameters(params, req.param()))
+    if (headers instanceof z.ZodObject)
+      req.addValidatedData('header', validateParameters(headers, env.incoming.headers))
+    if (schema instanceof z.ZodObject) {
+      const fields = validateBody(schema, env.body, body?.required === true)
+      if (env.changes !== undefined) checkRecordable(fields)
+      req.addValidatedData('json', fields)
+      for (const [name, value] of Object.entries(fields)) env.changes?.set(name, value)
+    }
+    return next()
+  }
+}
+
+/** Hono drops the body of a response to HEAD before the adapter can measure it. */
+const headLength: MiddlewareHandler<Env> = async (c, next) => {
+  await next()
+  if (c.req.method === 'HEAD' && c.res.body !== null)
+    c.res.headers.set('Content-Length', String((await c.res.clone().arrayBuffer()).byteLength))
+}
+
+/** Responds to OPTIONS, and rejects any other method that a path does not have. */
+function otherMethods(methods: readonly string[], gate: Gate): Handler<Env> {
+  const allow = [...methods, ...(methods.includes('GET') ? ['HEAD'] : []), 'OPTIONS']
+  return async ({ req: { method }, env }) => {
+    if (method !== 'OPTIONS')
+      throw new SynodError(
+        'method-not-allowed',
+        `'${env.path.slice(0, 300)}' does not support ${method.slice(0, 20)}.`,
+        { hint: `Use one of: ${allow.join(', ')}.`, facts: { allow } },
+      )
+    // A preflight has no credentials, so every caller is a stranger.
+    await gate.pace(env)
+    sendOptions(env.incoming, env.outgoing, allow)
+    return ALREADY_SENT
+  }
+}
+
+/** Runs the app for one request. Rejects with the error of any step or handler, which then has sent no problem. */
+export function serve(app: App, exchange: OpenExchange): Promise<void> {
+  const { incoming, outgoing, path, search } = exchange
+  checkTarget(path, search)
+  setCommonHeaders(outgoing, exchange)
+  return new Promise((resolve, reject) => {
+    // The adapter rejects valid Host headers that are not in canonical form, unless the target is absolute.
+    const { url } = incoming
+    incoming.url = `http://broker/${path.slice(1)}`
+    const fetch = (request: Request) => {
+      incoming.url = url
+      return app.fetch(request, exchange)
+    }
+    // The broker can be embedded, so it must not replace the global Request and Response.
+    const options = { overrideGlobalObjects: false, autoCleanupIncoming: false, errorHandler: reject }
+    getRequestListener(fetch, options)(incoming, outgoing).then(resolve, reject)
+  })
+}
+
+/** A fragment, a backslash, or a segment `.` or `..`. */
+const AMBIGUOUS = /[#\\]|\/(?:\.|%2e){1,2}(?:\/|$)/i
+
+/** Rejects targets that a proxy may read differently: a DELETE of `orders#old` must not delete `orders`. */
+function checkTarget(path: string, search: string): void {
+  if (AMBIGUOUS.test(path) || search.includes('#'))
+    throw new SynodError('malformed-request', `The URL of '${path.slice(0, 300)}' is ambiguous.`, {
+      hint: 'Percent-encode special characters: # is %23.',
+    })
+  // Hono would pass a malformed parameter on as it is.
+  decodePath(path)
+}
+
+/** Errors: 'malformed-request'. */
+export function decodePath(text: string): string {
+  if (!text.includes('%')) return text
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    throw new SynodError('malformed-request', `'${text.slice(0, 200)}' is not percent-encoded UTF-8.`, {
+      hint: 'Write a literal percent sign as %25.',
+    })
+  }
+}
