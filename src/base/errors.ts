@@ -1,78 +1,14 @@
+import type { ERRORS } from './error-codes.ts'
 import { describeDifferences, type ConfigProblem, type Difference } from './settings.ts'
 import { AUDIT_TOPIC, isInternalTopic, RESERVED_TOPIC_PREFIX } from './topic.ts'
 
-/** All error codes. `gateway/problem.ts` maps them to HTTP, and `/problems/{code}` documents each. */
-export const ERROR_CODES = [
-  'malformed-request',
-  'malformed-json',
-  'unknown-field',
-  'invalid-field',
-  'unknown-parameter',
-  'invalid-parameter',
-  'invalid-offset',
-  'invalid-cursor',
-  'unauthenticated',
-  'token-expired',
-  'forbidden',
-  'origin-not-allowed',
-  'producer-fenced',
-  'topic-not-found',
-  'partition-not-found',
-  'not-found',
-  'offset-trimmed',
-  'topic-deleted',
-  'method-not-allowed',
-  'not-acceptable',
-  'request-timeout',
-  'unsupported-media-type',
-  'upgrade-required',
-  'headers-too-large',
-  'topic-config-differs',
-  'sequence-gap',
-  'topic-closed',
-  'not-a-replica',
-  'reassignment-in-progress',
-  'would-lose-quorum',
-  'operation-ended',
-  'upgrade-unfinished',
-  'offset-mismatch',
-  'etag-mismatch',
-  'offset-out-of-range',
-  'record-too-large',
-  'batch-too-large',
-  'invalid-config',
-  'idempotency-key-reused',
-  'not-enough-brokers',
-  'topic-full',
-  'disk-full',
-  'no-leader',
-  'no-quorum',
-  'not-enough-in-sync',
-  'overloaded',
-  'issuer-unavailable',
-  'rate-limited',
-  'draining',
-  'internal',
-  'outcome-unknown',
-  'replica-behind',
-  'replica-damaged',
-  'partial-append',
-  'group-not-found',
-  'group-config-differs',
-  'member-fenced',
-  'too-many-groups',
-  'too-many-members',
-  'too-many-partitions',
-  'invalid-delivery',
-] as const
-
-export type ErrorCode = (typeof ERROR_CODES)[number]
+export type ErrorCode = keyof typeof ERRORS
 
 /** Details for the client, such as the offending value or the actual offset. Never secrets or internals. */
 export type ErrorFacts = Readonly<Record<string, unknown>>
 
 /**
- * An expected error, which the gateway turns into a response. `detail` is one sentence that names the offending value.
+ * An expected error, which each protocol reports in its own way. `detail` is one sentence that names the offending value.
  * `hint` says what to try next, and `retryAfterMs` when a retry may succeed.
  */
 export class SynodError extends Error {

@@ -1,4 +1,4 @@
-import { PROBLEMS } from '../api/http/problem.ts'
+import { ERROR_CODES } from '../base/error-codes.ts'
 import type { UsageTable } from '../services/access/limits/usage.ts'
 import { describeIssuerMetrics } from '../services/access/jwt/metrics.ts'
 import type { Metrics, Sample } from '../base/observability/metrics.ts'
@@ -47,7 +47,7 @@ export function describeMetrics(
   gauge('disk_free_bytes', 'Free space on the disk of the data folder.', () => disk.freeBytes ?? 0)
   gauge('disk_size_bytes', 'The size of that disk.', () => disk.sizeBytes ?? 0)
   engine.traffic.describe(metrics, {
-    errorCodes: Object.keys(PROBLEMS),
+    errorCodes: ERROR_CODES,
     hasTopic: (name) => engine.metadata.topic(name) !== undefined,
   })
   describeHeartbeats(metrics, engine)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parse } from 'yaml'
 
-import { ERROR_CODES } from '../../../src/base/errors.ts'
+import { ERROR_CODES } from '../../../src/base/error-codes.ts'
 import { ENDPOINTS } from '../../../src/api/http/docs/endpoints.ts'
 import { openapiDocument, toYaml } from '../../../src/api/http/docs/document.ts'
 import { asyncapiDocument } from '../../../src/api/http/docs/asyncapi.ts'

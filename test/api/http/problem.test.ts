@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { ERROR_CODES, isTransient, SynodError } from '../../../src/base/errors.ts'
-import { problemHeaders, PROBLEMS, toProblem } from '../../../src/api/http/problem.ts'
+import { ERROR_CODES, ERRORS } from '../../../src/base/error-codes.ts'
+import { isTransient, SynodError } from '../../../src/base/errors.ts'
+import { HTTP_STATUS, problemHeaders, toProblem } from '../../../src/api/http/problem.ts'
 import { problemSchema } from '../../../src/api/http/api/schemas.ts'
 
-test('every code converts to a problem with a hint, and the table has no other codes', () => {
-  assert.deepEqual(Object.keys(PROBLEMS).sort(), [...ERROR_CODES].sort())
+test('every code converts to a problem with a hint', () => {
   for (const code of ERROR_CODES) {
     const problem = toProblem(new SynodError(code, 'It happened.'), 'r-1', '/v1/topics/t')
     assert.deepEqual(problemSchema.parse(problem), problem)
@@ -17,10 +17,10 @@ test('every code converts to a problem with a hint, and the table has no other c
 
 test('retryable errors have no side effects, and 503 has Retry-After', () => {
   for (const code of ERROR_CODES) {
-    const { retryable, sideEffects, status } = PROBLEMS[code]
+    const { retryable, sideEffects } = ERRORS[code]
     assert.ok(!retryable || sideEffects === 'none', code)
     const headers = problemHeaders(toProblem(new SynodError(code, 'It happened.'), 'r', '/'))
-    assert.equal(headers['Retry-After'], status === 503 ? '1' : undefined, code)
+    assert.equal(headers['Retry-After'], HTTP_STATUS[code] === 503 ? '1' : undefined, code)
   }
 })
 
@@ -73,7 +73,6 @@ test('a broker retries only errors that are retryable and have no side effects',
   for (const loop of ['read', 'append', 'route'] as const) {
     const retried = ERROR_CODES.filter((code) => isTransient(new SynodError(code, ''), loop))
     assert.ok(retried.includes('no-leader'))
-    for (const code of retried)
-      assert.ok(PROBLEMS[code].retryable && PROBLEMS[code].sideEffects === 'none', code)
+    for (const code of retried) assert.ok(ERRORS[code].retryable && ERRORS[code].sideEffects === 'none', code)
   }
 })

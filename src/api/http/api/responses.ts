@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
+import { HTTP_STATUS } from '../problem.ts'
 import type { ErrorCode } from '../../../base/errors.ts'
-import { PROBLEMS } from '../problem.ts'
 import { problemSchema } from './schemas.ts'
 
 /** Errors that any request can cause. Each operation documents them by status. */
@@ -50,7 +50,7 @@ export function withProblems<Responses extends object>(
 ): Responses {
   const responses: Record<number, ProblemResponse> = { ...(given as object) }
   for (const code of new Set(codes)) {
-    const { status } = PROBLEMS[code]
+    const status = HTTP_STATUS[code]
     const before = responses[status]?.description
     const description = before === undefined ? `\`${code}\`` : `${before}, \`${code}\``
     responses[status] = { description, content: problemContent }

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
-import { ERROR_CODES } from '../../../base/errors.ts'
+import { ERROR_CODES } from '../../../base/error-codes.ts'
 import type { ChangeOf, Setting, Settings } from '../../../base/settings.ts'
 import { topicSettings } from '../../../base/topic-settings.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../../base/topic.ts'

@@ -3,7 +3,7 @@ import { Refusal } from '../../../services/access/requirements.ts'
 import type { AuditEvent } from '../../../services/access/audit/events.ts'
 import { SynodError, type ErrorCode } from '../../../base/errors.ts'
 import { redact } from '../../../base/redact.ts'
-import { PROBLEMS } from '../problem.ts'
+import { HTTP_STATUS } from '../problem.ts'
 import type { AccessRule } from './caller.ts'
 import type { RequestContext } from './context.ts'
 import { ClientGone } from './request.ts'
@@ -76,7 +76,7 @@ export function auditError(context: AuditContext, event: string, error: unknown)
       detail: error.message,
     })
   } else if (context.changes !== undefined && !(error instanceof ClientGone)) {
-    const changes = INVALID_INPUT_STATUSES.includes(PROBLEMS[code].status) ? undefined : changesOf(context)
+    const changes = INVALID_INPUT_STATUSES.includes(HTTP_STATUS[code]) ? undefined : changesOf(context)
     context.ports.audit.record({ ...eventOf(context, event, 'failed'), code, changes })
   }
 }

@@ -1,5 +1,5 @@
+import { ERRORS } from '../../../base/error-codes.ts'
 import { isLeaderless, SynodError } from '../../../base/errors.ts'
-import { PROBLEMS } from '../problem.ts'
 
 /** After 4100-4199 a client should reconnect with backoff. After 4500-4599 it should not. See `CLOSE_REASONS`. */
 export const CLOSE_CODE = {
@@ -60,5 +60,5 @@ export function closeCodeOf(error: unknown): number {
   if (error.code === 'unauthenticated') return CLOSE_CODE.UNAUTHENTICATED
   if (error.code === 'forbidden') return CLOSE_CODE.FORBIDDEN
   if (error.code === 'internal' || isUnconfirmed(error)) return CLOSE_CODE.FAILED
-  return PROBLEMS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
+  return ERRORS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
 }

@@ -1,5 +1,6 @@
+import { isErrorCode } from '../../../base/error-codes.ts'
 import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/codec/bytes.ts'
-import { ERROR_CODES, SynodError, type ErrorCode, type ErrorFacts } from '../../../base/errors.ts'
+import { SynodError, type ErrorCode, type ErrorFacts } from '../../../base/errors.ts'
 
 /** The header of a request on the `fwd` lane. */
 export interface RequestHeader {
@@ -116,8 +117,4 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 /** A reviver for JSON.parse that drops keys that could pollute a prototype. */
 export function withoutPrototype(key: string, value: unknown): unknown {
   return key === '__proto__' || key === 'constructor' || key === 'prototype' ? undefined : value
-}
-
-function isErrorCode(code: string): code is ErrorCode {
-  return (ERROR_CODES as readonly string[]).includes(code)
 }

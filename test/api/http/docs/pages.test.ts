@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { ERROR_CODES } from '../../../../src/base/errors.ts'
+import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 
 const PAGES = [

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { ERROR_CODES } from '../../../../src/base/errors.ts'
+import { ERROR_CODES, ERRORS } from '../../../../src/base/error-codes.ts'
 import { problemSchema } from '../../../../src/api/http/api/schemas.ts'
 import { problemIndex, problemPage } from '../../../../src/api/http/docs/site/problem-pages.ts'
-import { PROBLEMS } from '../../../../src/api/http/problem.ts'
 
 const SECTIONS = ['What happened', 'What to do', 'Is it safe to retry?', 'Example']
 
@@ -31,7 +30,7 @@ describe('the page of a problem', () => {
       const page = forms.json as PageJson
       assert.equal(page.code, code)
       assert.ok(page.happened.length > 30 && page.todo.length > 20)
-      assert.equal(page.retry.startsWith('Yes.'), PROBLEMS[code].retryable)
+      assert.equal(page.retry.startsWith('Yes.'), ERRORS[code].retryable)
       const problem = problemSchema.parse(page.example.problem)
       assert.equal(problem.code, code)
       assert.match(page.example.request, /^(curl|head) /)

@@ -8,7 +8,7 @@ import type { GatewayOptions } from '../../../../src/api/http/options.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
 import { checkAgainstDocument } from './document-check.ts'
 import type { ErrorCode } from '../../../../src/base/errors.ts'
-import { PROBLEMS } from '../../../../src/api/http/problem.ts'
+import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
 
 export interface Answer {
   readonly status: number
@@ -121,7 +121,7 @@ export function fields(expected: Readonly<Record<string, unknown>>) {
 
 /** For `expect`: the response is a problem with this code and these further fields. */
 export function problem(code: ErrorCode, more: Readonly<Record<string, unknown>> = {}) {
-  return fields({ code, status: PROBLEMS[code].status, ...more })
+  return fields({ code, status: HTTP_STATUS[code], ...more })
 }
 
 /** A TCP connection that collects all received bytes. */

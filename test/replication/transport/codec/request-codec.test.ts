@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { ByteReader, MalformedBytesError, ByteWriter } from '../../../../src/base/codec/bytes.ts'
-import { ERROR_CODES, SynodError } from '../../../../src/base/errors.ts'
+import { SynodError } from '../../../../src/base/errors.ts'
 import {
   decodeResponse,
   decodeCancel,

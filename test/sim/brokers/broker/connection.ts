@@ -1,5 +1,5 @@
+import { ERRORS } from '../../../../src/base/error-codes.ts'
 import { SynodError, type ErrorCode } from '../../../../src/base/errors.ts'
-import { PROBLEMS } from '../../../../src/api/http/problem.ts'
 
 /** The broker is down, so the request was never sent. */
 export class ConnectionRefused extends Error {
@@ -27,7 +27,7 @@ export function rejectionOf(error: unknown): Rejection {
   if (error instanceof SynodError && error.code !== 'internal')
     return {
       code: error.code,
-      isDefinite: PROBLEMS[error.code].sideEffects === 'none',
+      isDefinite: ERRORS[error.code].sideEffects === 'none',
       logStart: typeof error.facts['logStart'] === 'number' ? error.facts['logStart'] : undefined,
     }
   throw error

@@ -1,5 +1,5 @@
 import type { Ports } from '../../../../src/api/service/ports.ts'
-import { PROBLEMS } from '../../../../src/api/http/problem.ts'
+import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
 import type { Random } from '../../../support/random.ts'
 import { TRACED } from '../../harness/trace.ts'
 import type { SimulatedBroker } from '../../brokers/broker/broker.ts'
@@ -122,7 +122,7 @@ export class Caller {
   #rejection(what: string, error: unknown, expected: readonly Rejection['code'][]): Rejection {
     const rejection = rejectionOf(error)
     const { code } = rejection
-    const isTemporary = code === 'refused' || code === 'lost' || code === 'overloaded' || PROBLEMS[code].status >= 500
+    const isTemporary = code === 'refused' || code === 'lost' || code === 'overloaded' || HTTP_STATUS[code] >= 500
     this.stage.context.judge.demand(isTemporary || expected.includes(code), 'rejection', () => `${this.name}: ${what} got ${code}: ${String(error)}`)
     return rejection
   }

@@ -1,3 +1,4 @@
+import { isErrorCode } from '../../../../base/error-codes.ts'
 import type { ErrorCode } from '../../../../base/errors.ts'
 import type { Call } from '../../snippets/call.ts'
 import { exampleCall, signatureOf } from '../../snippets/examples.ts'
@@ -10,7 +11,7 @@ import { needsText, openapiDocument } from '../document.ts'
 import { fieldsHtml, fieldsMarkdown, fieldsOf, parameterField, sampleOf, type Field } from './fields.ts'
 import { anchorOf, codeBlock, heading, html, prose, type Html } from './html.ts'
 import type { Page } from './layout.ts'
-import { isErrorCode, problemTable } from './problem-pages.ts'
+import { problemTable } from './problem-pages.ts'
 import { FRAMES_PATH, methodBadge } from './reference.ts'
 
 type Schemas = ApiDocument['components']['schemas']

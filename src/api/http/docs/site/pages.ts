@@ -1,7 +1,8 @@
 import { gzipSync } from 'node:zlib'
 import { etag } from 'hono/etag'
 
-import { ERROR_CODES, SynodError } from '../../../../base/errors.ts'
+import { ERROR_CODES } from '../../../../base/error-codes.ts'
+import { SynodError } from '../../../../base/errors.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { endpoint, type Endpoint } from '../../api/endpoint.ts'
 import { CONSOLE_PATH, pageRoute } from '../../console/endpoints.ts'

@@ -1,12 +1,11 @@
-import { ERROR_CODES, SynodError, type ErrorCode } from '../../../../base/errors.ts'
-import { PROBLEMS, toProblem, type ProblemKind } from '../../problem.ts'
+import { ERROR_CODES, ERRORS } from '../../../../base/error-codes.ts'
+import { SynodError, type ErrorCode } from '../../../../base/errors.ts'
+import { HTTP_STATUS, toProblem } from '../../problem.ts'
 import { anchorOf, codeBlock, heading, html, prose, table, type Html } from './html.ts'
 import type { Page, Sidebar } from './layout.ts'
-import { CAUSES, EXAMPLES } from './problem-texts.ts'
+import { EXAMPLES } from './problem-texts.ts'
 
-const SORTED_CODES = ERROR_CODES.toSorted(
-  (a, b) => PROBLEMS[a].status - PROBLEMS[b].status || a.localeCompare(b),
-)
+const SORTED_CODES = ERROR_CODES.toSorted((a, b) => HTTP_STATUS[a] - HTTP_STATUS[b] || a.localeCompare(b))
 const GROUPS = [
   {
     name: 'Invalid requests',
@@ -17,21 +16,18 @@ const GROUPS = [
   { name: 'Cluster trouble', has: () => true },
 ]
 
-export function isErrorCode(text: string): text is ErrorCode {
-  return Object.hasOwn(PROBLEMS, text)
-}
-
 function problemLink(code: string): Html {
   return html`<a href="/problems/${code}"><code>${code}</code></a>`
 }
 
 export function problemPage(code: ErrorCode): Page {
-  const kind = PROBLEMS[code]
+  const { title, cause, retryable, sideEffects } = ERRORS[code]
+  const kind = { status: HTTP_STATUS[code], title, retryable, sideEffects }
   const [options, target, detail, facts = {}] = EXAMPLES[code]
   const request = `${`curl ${options}`.trim()} 'http://localhost:8080${target}'`
   const problem = toProblem(new SynodError(code, detail, { facts }), 'kZ3x-1', target.replace(/\?.*/, ''))
   const response = JSON.stringify(problem, null, 2)
-  const texts = { happened: CAUSES[code], todo: problem.hint, retry: retryAdvice(kind) }
+  const texts = { happened: cause, todo: problem.hint, retry: retryAdvice(code) }
   const sections = Object.entries({
     'What happened': texts.happened,
     'What to do': texts.todo,
@@ -65,8 +61,8 @@ export function problemPage(code: ErrorCode): Page {
 export function problemIndex(): Page {
   const items = SORTED_CODES.map((code) => ({
     code,
-    status: PROBLEMS[code].status,
-    title: PROBLEMS[code].title,
+    status: HTTP_STATUS[code],
+    title: ERRORS[code].title,
   }))
   const lines = items.map(
     ({ code, status, title }) => `- ${status} \`${code}\`: ${title} (/problems/${code})\n`,
@@ -91,7 +87,7 @@ export function problemIndex(): Page {
 }
 
 export function problemTable(codes: readonly ErrorCode[]): Html {
-  const rows = codes.map((code) => [PROBLEMS[code].status, problemLink(code), PROBLEMS[code].title])
+  const rows = codes.map((code) => [HTTP_STATUS[code], problemLink(code), ERRORS[code].title])
   return html`<div class="problems">${table(['Status', 'Code', 'Meaning'], rows)}</div>`
 }
 
@@ -99,7 +95,7 @@ export function problemSidebar(): Sidebar {
   const linkOf = (code: ErrorCode) => ({
     href: `/problems/${code}`,
     label: code,
-    badge: html`<span class="method">${PROBLEMS[code].status}</span>`,
+    badge: html`<span class="method">${HTTP_STATUS[code]}</span>`,
   })
   return {
     area: 'Error codes',
@@ -108,14 +104,15 @@ export function problemSidebar(): Sidebar {
 }
 
 function groupedCodes(): { name: string; codes: ErrorCode[] }[] {
-  const groupOf = (code: ErrorCode) => GROUPS.find(({ has }) => has(PROBLEMS[code].status))
+  const groupOf = (code: ErrorCode) => GROUPS.find(({ has }) => has(HTTP_STATUS[code]))
   return GROUPS.map((group) => ({
     name: group.name,
     codes: SORTED_CODES.filter((code) => groupOf(code) === group),
   }))
 }
 
-function retryAdvice({ retryable, sideEffects, status }: ProblemKind): string {
+function retryAdvice(code: ErrorCode): string {
+  const { retryable, sideEffects } = ERRORS[code]
   if (sideEffects === 'possible')
     return (
       'Only if the first attempt had an `Idempotency-Key` (remembered for 10 minutes by default) or ' +
@@ -123,6 +120,6 @@ function retryAdvice({ retryable, sideEffects, status }: ProblemKind): string {
       'twice.'
     )
   if (!retryable) return 'Nothing was stored or changed, but the same request will fail again.'
-  const wait = status === 503 ? ' Wait for the time in `Retry-After`.' : ''
+  const wait = HTTP_STATUS[code] === 503 ? ' Wait for the time in `Retry-After`.' : ''
   return `Yes. Nothing was stored or changed, and the same request may succeed later.${wait}`
 }

@@ -1,11 +1,10 @@
-import { ERROR_CODES } from '../../../../base/errors.ts'
+import { ERROR_CODES, ERRORS } from '../../../../base/error-codes.ts'
 import type { SearchEntry } from './search-entry.ts'
 import type { Route } from '../../api/endpoint.ts'
-import { PROBLEMS } from '../../problem.ts'
+import { HTTP_STATUS } from '../../problem.ts'
 import { CLIENT_MESSAGES, SERVER_MESSAGES } from '../asyncapi.ts'
 import { frameOf } from './frames-page.ts'
 import { manual } from './manual.ts'
-import { CAUSES } from './problem-texts.ts'
 import { FRAMES_PATH, operationPath } from './reference.ts'
 
 /** Everything that the finder searches in the documentation. */
@@ -30,9 +29,9 @@ export function searchIndex(routes: readonly Route[]): SearchEntry[] {
     ...ERROR_CODES.map((code) => ({
       kind: 'Error' as const,
       title: code,
-      context: `${PROBLEMS[code].status} ${PROBLEMS[code].title}`,
+      context: `${HTTP_STATUS[code]} ${ERRORS[code].title}`,
       href: `/problems/${code}`,
-      text: CAUSES[code],
+      text: ERRORS[code].cause,
     })),
   ]
   return entries.map((entry) => ({ ...entry, text: entry.text.replaceAll('`', '') }))

@@ -1,7 +1,8 @@
+import { ERRORS } from '../../../../base/error-codes.ts'
 import { SynodError } from '../../../../base/errors.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { RecordDraft } from '../../../../services/log/port/record.ts'
-import { PROBLEMS, toProblem, type Problem } from '../../problem.ts'
+import { toProblem, type Problem } from '../../problem.ts'
 import type { RequestContext } from '../../server/context.ts'
 
 /** A line whose receipt has not been sent yet. */
@@ -118,5 +119,5 @@ export function ingestProblem(
 
 function mayBeStored({ receipt, error }: Entry): boolean {
   if (receipt !== undefined) return true
-  return error instanceof SynodError && PROBLEMS[error.code].sideEffects === 'possible'
+  return error instanceof SynodError && ERRORS[error.code].sideEffects === 'possible'
 }

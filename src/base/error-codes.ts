@@ -1,0 +1,381 @@
+/** What an error code means, in any protocol. */
+interface ErrorKind {
+  readonly title: string
+  /** When it happens. The page /problems/{code} shows it. */
+  readonly cause: string
+  /** What to try next. A SynodError needs a hint of its own only if it can be more specific. */
+  readonly hint: string
+  /** Whether retrying the same request is safe and may succeed. */
+  readonly retryable: boolean
+  /** Whether the request may have changed something although it failed. */
+  readonly sideEffects: 'none' | 'possible'
+}
+
+type Texts = Pick<ErrorKind, 'title' | 'cause' | 'hint'>
+
+const permanent = (texts: Texts): ErrorKind => ({ ...texts, retryable: false, sideEffects: 'none' })
+const temporary = (texts: Texts): ErrorKind => ({ ...texts, retryable: true, sideEffects: 'none' })
+const uncertain = (texts: Texts): ErrorKind => ({ ...texts, retryable: false, sideEffects: 'possible' })
+
+/** All error codes. This table is apart from SynodError, so that the console's bundle does not contain its texts. */
+export const ERRORS = {
+  'malformed-request': permanent({
+    title: 'The request is not valid HTTP',
+    cause: 'The request is not valid HTTP/1.1, or its path is not percent-encoded UTF-8.',
+    hint: 'Send the same request with `curl -v`, and compare it with what your client sends.',
+  }),
+  'malformed-json': permanent({
+    title: 'The body is not valid JSON',
+    cause: 'The body is not JSON, is not UTF-8, or has a value nested more than 32 levels deep.',
+    hint: 'Send the body with `curl --data-binary @file`: `curl -d` removes line breaks, and shells remove quotes.',
+  }),
+  'unknown-field': permanent({
+    title: 'The body has an unknown field',
+    cause:
+      'The body has a field that the endpoint does not know. Ignoring it would hide a misspelled option.',
+    hint: 'Correct or remove the fields that `errors` lists.',
+  }),
+  'invalid-field': permanent({
+    title: 'A field has an invalid value',
+    cause: 'A field of the body has the wrong type or is out of range.',
+    hint: 'Correct the fields that `errors` lists.',
+  }),
+  'unknown-parameter': permanent({
+    title: 'The query has an unknown parameter',
+    cause: 'The query has a parameter that the endpoint does not know.',
+    hint: 'Correct or remove the parameter. See /docs/api for the valid names.',
+  }),
+  'invalid-parameter': permanent({
+    title: 'A parameter has an invalid value',
+    cause: 'A query parameter, path parameter or header has an invalid value.',
+    hint: 'Correct the value. See /docs/api for the valid values.',
+  }),
+  'invalid-offset': permanent({
+    title: 'The position is not valid',
+    cause:
+      'The value of `from`, `until` or `at` is not a position. A guess could silently skip or repeat records.',
+    hint: 'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, time:RFC3339 or cursor:….',
+  }),
+  'invalid-cursor': permanent({
+    title: 'The cursor is not valid',
+    cause: 'The cursor or page token is corrupt or truncated, or does not cover a requested partition.',
+    hint: 'Send the cursor or page token unchanged, or start again from the beginning.',
+  }),
+  unauthenticated: permanent({
+    title: 'The credentials are missing or not valid',
+    cause:
+      'The request has no credentials, or they are mistyped, revoked or from another cluster. A cluster asks for ' +
+      'credentials once it has a key, or if other machines can reach it.',
+    hint: 'Send a key or a token as `Authorization: Bearer …`. The synod command reads it from SYNOD_KEY.',
+  }),
+  'token-expired': permanent({
+    title: 'The token has expired',
+    cause: 'The token was valid, but its time is over.',
+    hint: 'Get a new token, then send the request again.',
+  }),
+  forbidden: permanent({
+    title: 'The caller lacks a grant',
+    cause:
+      'The credentials are valid, but lack the grants in `scope`. The response is the same whether or not the ' +
+      'topic exists.',
+    hint: 'GET /v1/whoami shows your grants. An administrator can add those in `scope` with `synod key alter`.',
+  }),
+  'origin-not-allowed': permanent({
+    title: 'This origin is not allowed',
+    cause:
+      'The request came from a web page whose origin is not allowed. Or a page tried to load it as a script, a ' +
+      'style or a frame. Or it has an unknown Host header, as in a DNS rebinding attack, and came from a browser or ' +
+      'over the loopback interface (for example from a local proxy).',
+    hint:
+      'Add the origin to allowedOrigins, or set publicUrl to the broker’s own name. Clients other than browsers ' +
+      'can omit the Origin header.',
+  }),
+  'producer-fenced': permanent({
+    title: 'A newer epoch has fenced this producer',
+    cause:
+      'A producer with the same `Producer-Id` and a higher `Producer-Epoch` has stored records. After this ' +
+      'error, a WebSocket session is closed with 4506.',
+    hint: 'Stop this producer. To take over again, restart it with a higher Producer-Epoch and Producer-Seq 0.',
+  }),
+  'topic-not-found': permanent({
+    title: 'The topic does not exist',
+    cause: 'No topic has this name, or this broker does not know the topic yet.',
+    hint: 'Check the name with GET /v1/topics, or create the topic with PUT.',
+  }),
+  'partition-not-found': permanent({
+    title: 'The topic has no such partition',
+    cause: 'The partition number is too high. Partitions are numbered from 0.',
+    hint: 'GET /v1/topics/{topic} lists the partitions. PATCH can add more.',
+  }),
+  'not-found': permanent({
+    title: 'The resource does not exist',
+    cause: 'The path, broker or operation does not exist.',
+    hint: 'See /docs/api or /openapi.yaml for all endpoints. Topics are under /v1/topics.',
+  }),
+  'offset-trimmed': permanent({
+    title: 'The records at this offset were trimmed',
+    cause:
+      'Retention or an operator deleted the records at this offset. The broker never skips a gap silently.',
+    hint: 'Continue at `logStart` or from=earliest. To keep records longer, raise retentionMs or retentionBytes.',
+  }),
+  'topic-deleted': permanent({
+    title: 'The topic was deleted',
+    cause:
+      'The topic was deleted during the request, or the cursor belongs to a deleted topic. A new topic with the ' +
+      'same name is a different topic.',
+    hint: 'Check GET /v1/topics. If the topic was created again, read it with from=earliest.',
+  }),
+  'method-not-allowed': permanent({
+    title: 'The method is not allowed',
+    cause: 'The path exists, but does not support this method.',
+    hint: 'Use one of the methods in the Allow header.',
+  }),
+  'not-acceptable': permanent({
+    title: 'The requested format is not available',
+    cause: 'The `Accept` header lists no format in which this page is available.',
+    hint: 'Send `Accept: */*` to get the default format.',
+  }),
+  'request-timeout': temporary({
+    title: 'The request arrived too slowly',
+    cause: 'The headers took more than 5 s, or the body took more than 30 s or fell below 1 KiB/s after 5 s.',
+    hint: 'Send the request again without pauses. On a slow connection, send smaller requests.',
+  }),
+  'unsupported-media-type': permanent({
+    title: 'The content type is not supported',
+    cause: 'The endpoint does not accept this content type, or the body is compressed.',
+    hint: 'Use the Content-Type given in /docs/api. To store arbitrary bytes as one record, use POST …/records.',
+  }),
+  'upgrade-required': permanent({
+    title: 'This endpoint requires WebSocket',
+    cause: 'A plain HTTP request was sent to a WebSocket endpoint.',
+    hint: 'Use a WebSocket client such as wscat, or read over plain HTTP with GET …/stream.',
+  }),
+  'headers-too-large': permanent({
+    title: 'The headers are too large',
+    cause: 'The request has more than 64 headers, or they exceed 32 KiB.',
+    hint:
+      'In a browser the cause is usually cookies, which all ports of a host share: clear them, or use another ' +
+      'host name (127.0.0.1 instead of localhost). Otherwise shorten the URL or the longest header.',
+  }),
+  'topic-config-differs': permanent({
+    title: 'The topic exists with different settings',
+    cause: 'A topic with this name already exists and does not match the request.',
+    hint: 'See `differences`. Change the topic with PATCH, or choose another name.',
+  }),
+  'sequence-gap': permanent({
+    title: 'The producer skipped a sequence number',
+    cause:
+      '`Producer-Seq` is not this producer’s next number in the partition: an earlier record is missing, or the ' +
+      'request partly overlaps a stored batch. If `expectedSeq` is 0, the partition does not know this epoch. ' +
+      'With `Producer-Gaps`, this epoch has already sent other records with the same or a higher number.',
+    hint: 'Resend the records, starting at `expectedSeq` (also in Producer-Expected-Seq).',
+  }),
+  'topic-closed': permanent({
+    title: 'The topic is closed for writes',
+    cause: 'The topic is closed. It can be read, but accepts no new records.',
+    hint: 'Reopen the topic with PATCH and {"config":{"closed":false}}.',
+  }),
+  'not-a-replica': permanent({
+    title: 'The broker holds no replica of the partition',
+    cause: 'The target of a leader transfer holds no replica of the partition.',
+    hint: 'Choose a replica from GET /v1/topics/{topic}, or move a replica to the broker first.',
+  }),
+  'reassignment-in-progress': permanent({
+    title: 'The replicas are already being moved',
+    cause: 'Another operation is moving the replicas of this partition or broker.',
+    hint: 'Wait for the running operation, or cancel it. GET /v1/operations lists it.',
+  }),
+  'would-lose-quorum': permanent({
+    title: 'A majority or the only copy would be lost',
+    cause: 'The change would leave a partition or the metadata without a majority, or without its only copy.',
+    hint: 'Bring the missing brokers back first. See GET /v1/brokers or `synod doctor`.',
+  }),
+  'operation-ended': permanent({
+    title: 'The operation has ended',
+    cause: 'The operation cannot be cancelled, because it has already ended.',
+    hint: 'GET /v1/operations/{id} shows the result. To undo a move, start the reverse move.',
+  }),
+  'upgrade-unfinished': permanent({
+    title: 'The cluster’s upgrade is not finished',
+    cause: 'The request needs a higher feature level than the cluster uses.',
+    hint: 'Upgrade all brokers, then run: synod cluster upgrade --finish',
+  }),
+  'offset-mismatch': permanent({
+    title: 'The partition does not end at the expected offset',
+    cause:
+      'The next offset differs from `Expected-Offset`, usually because other records were appended first.',
+    hint:
+      'Read the new records, and check whether your own earlier attempt is among them. If not, retry with ' +
+      '`highWatermark` as Expected-Offset.',
+  }),
+  'etag-mismatch': permanent({
+    title: 'The resource has changed',
+    cause: 'The ETag in `If-Match` is not the current ETag of the topic, group, key or issuer.',
+    hint: 'GET the resource again, and send its new ETag as If-Match, including the quotes.',
+  }),
+  'offset-out-of-range': permanent({
+    title: 'The offset is beyond the last record',
+    cause:
+      'No record has this offset yet. The leader confirmed this, so replica lag is not the cause. If you have ' +
+      'read further before, the topic was created again or restored.',
+    hint: 'Continue at `highWatermark` or from=latest. Use `wait` to wait for new records.',
+  }),
+  'record-too-large': permanent({
+    title: 'The record is too large',
+    cause: 'The record, with its key and headers, exceeds `recordBytesMax` of the topic or of the broker.',
+    hint: 'Split the value, or store it elsewhere and produce its URL.',
+  }),
+  'batch-too-large': permanent({
+    title: 'The request is too large',
+    cause: 'The body exceeds 4 MiB (64 KiB for administration), or the batch has more than 1,000 records.',
+    hint: 'Send smaller requests. Several concurrent batches are as fast as one large batch.',
+  }),
+  'invalid-config': permanent({
+    title: 'The settings are not valid',
+    cause:
+      'A setting is out of range, or conflicts with another setting or with the existing topic or group.',
+    hint: 'Compare the request with the current settings in GET /v1/topics/{topic}.',
+  }),
+  'idempotency-key-reused': permanent({
+    title: 'The idempotency key was used for another request',
+    cause:
+      'An earlier request had the same `Idempotency-Key`, but a different body, URL or record headers. `partition` holds its records.',
+    hint: 'Use a new Idempotency-Key, such as a UUID, for each request. Reuse a key only for retries.',
+  }),
+  'not-enough-brokers': permanent({
+    title: 'The cluster has too few brokers',
+    cause: 'The request needs more replicas than the available brokers can hold.',
+    hint: 'Lower replicationFactor, or add brokers. GET /v1/brokers lists the current ones.',
+  }),
+  'topic-full': temporary({
+    title: 'The topic is full',
+    cause: 'The partition has reached `retentionBytes`, and the topic has `onFull: reject`.',
+    hint: 'Raise retentionBytes, set onFull to "trim", or trim records with `synod topic trim`.',
+  }),
+  'disk-full': temporary({
+    title: 'The disk is full',
+    cause: 'The disks that would store the records are nearly full. Stored records remain readable.',
+    hint: 'Lower the retention of a topic, add disk space, or add brokers. GET /v1/brokers shows the disks.',
+  }),
+  'no-leader': temporary({
+    title: 'The partition has no leader',
+    cause:
+      'No leader was found in time. An election takes under a second, so a longer outage means missing brokers.',
+    hint: 'Retry shortly. If the error persists, GET …/partitions/{p}/paxos shows the election.',
+  }),
+  'no-quorum': temporary({
+    title: 'The partition has no majority',
+    cause:
+      'The broker cannot reach a majority of the replicas, so it cannot commit. Committed records remain ' +
+      'readable. A WebSocket that cannot read for 30 s for lack of a leader or a majority is closed with 4102, ' +
+      'because another broker may be better connected.',
+    hint: 'Bring the missing brokers back, then retry. See GET /v1/brokers or `synod doctor`.',
+  }),
+  'not-enough-in-sync': temporary({
+    title: 'Too few replicas are in sync',
+    cause: 'Fewer than `minInSync` replicas are in sync, or a replica that the request needs is lagging.',
+    hint: 'Retry, or lower minInSync. GET …/partitions/{p}/paxos shows which replicas lag.',
+  }),
+  overloaded: temporary({
+    title: 'The broker is overloaded',
+    cause:
+      'A queue is full, or the caller has used up its share of the `pool`. A WebSocket is closed with 1013.',
+    hint: 'Retry with backoff and fewer concurrent requests, or use another broker.',
+  }),
+  'issuer-unavailable': temporary({
+    title: 'The keys of the JWT’s issuer are not available',
+    cause:
+      'The broker has no key for this JWT, and cannot fetch the keys of its issuer. Keys that it has fetched ' +
+      'before stay valid for 24 hours, or until it restarts.',
+    hint: 'Retry, or use another broker. An administrator sees the cause with `synod issuer list`.',
+  }),
+  'rate-limited': temporary({
+    title: 'The caller has reached one of its limits',
+    cause:
+      'The credentials have a limit on requests, bytes or open streams at each broker. `limit` names the one that is used up.',
+    hint: 'Wait as long as Retry-After says, then retry. GET /v1/whoami shows your limits.',
+  }),
+  draining: temporary({
+    title: 'The broker is shutting down',
+    cause:
+      'The broker is shutting down. It closes WebSockets with 1001 after a `goaway` frame, otherwise with 1012.',
+    hint: 'Retry on another broker. GET /v1/brokers lists them.',
+  }),
+  internal: uncertain({
+    title: 'The broker had an internal error',
+    cause: 'An unexpected error occurred. The broker’s log has the details under the `requestId`.',
+    hint: 'Retry reads and idempotent writes. If the error persists, give the requestId to your operator.',
+  }),
+  'outcome-unknown': uncertain({
+    title: 'The request may or may not have taken effect',
+    cause:
+      'The request was sent to the leader, but no result arrived in time. It may still take effect later. Calls to a consumer group are safe to repeat.',
+    hint:
+      'Check with GET …/records before you retry. Send an Idempotency-Key from the first attempt on to make ' +
+      'retries safe.',
+  }),
+  'replica-behind': temporary({
+    title: 'This replica is behind',
+    cause:
+      'The replica did not catch up in time with the records that `Read-After`, `from` or `consistency` require.',
+    hint: 'Retry, or use another broker. GET /v1/brokers lists them.',
+  }),
+  'replica-damaged': temporary({
+    title: 'This replica is repairing corrupt entries',
+    cause: 'The requested entries are corrupt on this broker. It is fetching them from another replica.',
+    hint: 'Retry, or use another broker. If the error persists, bring the missing brokers back.',
+  }),
+  'partial-append': uncertain({
+    title: 'Only some partitions stored their records',
+    cause:
+      'The records went to several partitions, and only some stored their part. Each part is atomic. `results` ' +
+      'has a receipt or a problem for each record, in request order.',
+    hint:
+      'Resend the records that have a problem in `results`. If the request had an Idempotency-Key, resend it ' +
+      'unchanged instead.',
+  }),
+  'group-not-found': permanent({
+    title: 'The consumer group does not exist',
+    cause:
+      'The group was never created, or it was deleted. If `autoCreateGroups` is off, a group must be created before its first use.',
+    hint: 'List the groups with GET /v1/topics/{topic}/groups, or create this one with PUT.',
+  }),
+  'group-config-differs': permanent({
+    title: 'The consumer group exists with different settings',
+    cause: 'The request names a mode or a setting that the existing group does not have.',
+    hint: 'Leave out what `differences` lists, change the group with PATCH, or use another group name.',
+  }),
+  'member-fenced': permanent({
+    title: 'Another process has taken over this member',
+    cause: 'Another process joined the group under the same member name, and now owns its partitions.',
+    hint: 'Stop this process, or give each process its own member name.',
+  }),
+  'too-many-groups': permanent({
+    title: 'There are too many consumer groups',
+    cause: 'A topic has at most 1,000 groups, and a shard at most 10,000. Groups never expire.',
+    hint: 'Delete the groups that you no longer use. Readers that share no work need no group.',
+  }),
+  'too-many-members': permanent({
+    title: 'The consumer group has too many members',
+    cause: 'An ordered group has at most 1,000 members.',
+    hint: 'Run fewer members, or use a group in queue mode, which takes any number of workers.',
+  }),
+  'too-many-partitions': permanent({
+    title: 'The caller has reached its limit of partitions',
+    cause:
+      'The limit `partitions` counts the partitions that the caller has created or added, in all topics that still exist.',
+    hint: 'Use fewer partitions, delete topics that you created, or ask an administrator to raise your limit.',
+  }),
+  'invalid-delivery': permanent({
+    title: 'The delivery is not valid',
+    cause:
+      'The delivery is corrupt, or belongs to another group. That can be a deleted group with the same name.',
+    hint: 'Send the delivery unchanged, to the group that you fetched it from.',
+  }),
+}
+
+export const ERROR_CODES = Object.keys(ERRORS) as (keyof typeof ERRORS)[]
+
+export function isErrorCode(text: string): text is keyof typeof ERRORS {
+  return Object.hasOwn(ERRORS, text)
+}
