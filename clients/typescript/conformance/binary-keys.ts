@@ -12,7 +12,11 @@ export async function binaryKeys(urls: readonly string[]): Promise<void> {
   for (const partitioner of ['crc32', 'murmur2']) {
     const topic = `_${partitioner}`
     await client.createTopic(topic, { partitions: 3, config: { partitioner } })
-    await client.ingest(topic, KEYS.map((key) => ({ ...fields, keyBase64: base64(key) })), { key: 'load' })
+    await client.ingest(
+      topic,
+      KEYS.map((key) => ({ ...fields, keyBase64: base64(key) })),
+      { key: 'load' },
+    )
     const chosen = new Map<string | undefined, number>()
     for (const key of KEYS) {
       const headers = { __TypeId__: 'é', rawID: Uint8Array.of(0xff, 0) }

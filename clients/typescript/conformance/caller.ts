@@ -19,14 +19,28 @@ async function token(): Promise<string> {
 try {
   // The subscription uses the standard WebSocket, which sends an `auth` frame. The worker sends a header.
   const socket = action === 'work' ? { WebSocket } : {}
-  const client = createSynodClient(url, { key, token: TOKENS === undefined ? undefined : token, caFile, certFile, keyFile, ...socket })
+  const client = createSynodClient(url, {
+    key,
+    token: TOKENS === undefined ? undefined : token,
+    caFile,
+    certFile,
+    keyFile,
+    ...socket,
+  })
   process.stderr.write(`${inspect(client, { depth: null })}\n`)
   if (action === 'work') await client.work(topic, { group: 'g' }, ({ offset }) => say(`record ${offset}`))
-  else if (action === 'subscribe') for await (const { offset } of client.subscribe(topic)) say(`record ${offset}`)
+  else if (action === 'subscribe')
+    for await (const { offset } of client.subscribe(topic)) say(`record ${offset}`)
   else if (action === 'token') {
-    const created = await client.createToken({ grants: [`read:${topic}`], subject: 'ada', expiresInMs: 600_000 })
+    const created = await client.createToken({
+      grants: [`read:${topic}`],
+      subject: 'ada',
+      expiresInMs: 600_000,
+    })
     say(`created ${created.token} ${created.expiresAt}`)
-  } else for (let left = Number(COUNT); left > 0; left--) await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
+  } else
+    for (let left = Number(COUNT); left > 0; left--)
+      await client.produce(topic, [{ text: 'a' }], { triesMax: 3 })
   say('end')
 } catch (error) {
   process.stderr.write(`${inspect(error, { depth: null })}\n`)

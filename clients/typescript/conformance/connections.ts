@@ -22,13 +22,18 @@ async function wrongPort(urls: readonly string[]): Promise<void> {
   await failover.readPage('odd')
   for await (const _ of failover.subscribe('odd')) break
   assert.equal(warnings.length, 0)
-  await assert.rejects(createSynodClient(CLOSED_PORT, options).produce('t', [{}], { triesMax: 4 }), /connection refused/)
+  await assert.rejects(
+    createSynodClient(CLOSED_PORT, options).produce('t', [{}], { triesMax: 4 }),
+    /connection refused/,
+  )
   const abort = new AbortController()
   const onWarning = (message: string): void => {
     warnings.push(message)
     abort.abort()
   }
-  await createSynodClient(CLOSED_PORT, { WebSocket, onWarning }).subscribe('t', { signal: abort.signal }).next()
+  await createSynodClient(CLOSED_PORT, { WebSocket, onWarning })
+    .subscribe('t', { signal: abort.signal })
+    .next()
   assert.equal(warnings.length, 2)
   for (const warning of warnings) assert.match(warning, /localhost:2.*connection refused/)
 }

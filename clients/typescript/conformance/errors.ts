@@ -35,7 +35,10 @@ export function errorCases({ urls }: Shared): readonly Case[] {
       'too-large',
       async () => {
         const problem = await problemOf(client.produceBytes(TOPIC, new Uint8Array(RECORD_BYTES_MAX + 1)))
-        assert.deepEqual([problem.status, problem.code, problem.sideEffects], [413, 'record-too-large', 'none'])
+        assert.deepEqual(
+          [problem.status, problem.code, problem.sideEffects],
+          [413, 'record-too-large', 'none'],
+        )
       },
     ],
     ['unavailable', () => unavailable(urls)],
@@ -49,7 +52,11 @@ async function unavailable(urls: readonly string[]): Promise<void> {
   const records = [{ text: 'once' }]
   const idempotencyKey = 'unavailable-1'
   const problem = await problemOf(
-    createSynodClient(urls[0] ?? '').produce(topic, records, { idempotencyKey, triesMax: 1, timeoutMs: 5_000 }),
+    createSynodClient(urls[0] ?? '').produce(topic, records, {
+      idempotencyKey,
+      triesMax: 1,
+      timeoutMs: 5_000,
+    }),
   )
   assert.equal(problem.status, 503)
   assert.ok(['no-quorum', 'no-leader'].includes(problem.code), problem.code)

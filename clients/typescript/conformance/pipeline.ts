@@ -20,9 +20,15 @@ export function pipelineCases({ urls }: Shared): readonly Case[] {
 async function oddText(client: SynodClient): Promise<void> {
   const [key, text] = ['a+b &c%2B', 'a\u2028b\u2029c\u0085d\re']
   await client.createTopic('odd', { partitions: 1 })
-  const receipt = await client.produceBytes('odd', new TextEncoder().encode(text), { key, contentType: 'text/plain' })
+  const receipt = await client.produceBytes('odd', new TextEncoder().encode(text), {
+    key,
+    contentType: 'text/plain',
+  })
   const seen: unknown[] = []
-  for await (const record of client.stream('odd', { from: 'time:2001-01-01T00:00:00+02:00', readAfter: [receipt] }))
+  for await (const record of client.stream('odd', {
+    from: 'time:2001-01-01T00:00:00+02:00',
+    readAfter: [receipt],
+  }))
     seen.push([record.key, record.text])
   assert.deepEqual(seen, [[key, text]])
 }
@@ -37,7 +43,10 @@ async function pageWait(client: SynodClient): Promise<void> {
 
 async function batches(client: SynodClient): Promise<void> {
   await client.createTopic('batched', { partitions: 3 })
-  await client.produce('batched', Array.from({ length: 100 }, (_, value) => ({ value, partition: value % 3 })))
+  await client.produce(
+    'batched',
+    Array.from({ length: 100 }, (_, value) => ({ value, partition: value % 3 })),
+  )
   const seen: unknown[] = []
   let cursor: string | undefined
   for await (const batch of client.subscribeBatches('batched', { limit: 30, waitMs: 600_000 })) {
@@ -78,6 +87,9 @@ async function ingest(client: SynodClient): Promise<void> {
     const index = Number(value) % 10
     assert.deepEqual([value, partition], [counts[index]!++ * 10 + index, readAfter[index]?.partition])
   }
-  assert.deepEqual(counts, last.map(() => LOAD_COUNT / 10 + 1))
+  assert.deepEqual(
+    counts,
+    last.map(() => LOAD_COUNT / 10 + 1),
+  )
   await ask({ event: 'start-all' })
 }

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict'
 import { WebSocket } from 'ws'
-import { bytesOf, createSynodClient, type Receipt, type RecordInput, type SynodRecord } from '../src/client.ts'
+import {
+  bytesOf,
+  createSynodClient,
+  type Receipt,
+  type RecordInput,
+  type SynodRecord,
+} from '../src/client.ts'
 import { decodeFrame } from '../src/frames.ts'
 
 export type Case = readonly [name: string, run: () => Promise<void>]
@@ -42,7 +48,7 @@ export function recordCases({ urls }: Shared): readonly Case[] {
       async () => {
         const seen: SynodRecord[] = []
         let cursor: string | undefined
-        for (let isOver = false; !isOver; ) {
+        for (let isOver = false; !isOver;) {
           const page = await client.readPage(TOPIC, { cursor, limit: PAGE, readAfter: receipts })
           assert.ok(page.records.length <= PAGE)
           seen.push(...page.records)
@@ -56,7 +62,8 @@ export function recordCases({ urls }: Shared): readonly Case[] {
       'stream',
       async () => {
         const seen: SynodRecord[] = []
-        for await (const record of client.stream(TOPIC, { from: 'earliest', readAfter: receipts })) seen.push(record)
+        for await (const record of client.stream(TOPIC, { from: 'earliest', readAfter: receipts }))
+          seen.push(record)
         assertBatch(seen, receipts)
       },
     ],
@@ -107,7 +114,10 @@ function assertBatch(seen: readonly SynodRecord[], receipts: readonly Receipt[])
     next.set(partition, offset + 1)
     const sent = BATCH[receipts.findIndex((each) => each.partition === partition && each.offset === offset)]
     const { key, headers, value, text, base64 } = record
-    assert.deepEqual({ key, headers, value, text, base64 }, { value: undefined, text: undefined, base64: undefined, ...sent })
+    assert.deepEqual(
+      { key, headers, value, text, base64 },
+      { value: undefined, text: undefined, base64: undefined, ...sent },
+    )
   }
 }
 

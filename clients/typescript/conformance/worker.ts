@@ -3,7 +3,14 @@ import { randomUUID } from 'node:crypto'
 import { EventEmitter, on } from 'node:events'
 import { createInterface } from 'node:readline'
 import { WebSocket } from 'ws'
-import { createSynodClient, PermanentFailure, SynodProblem, type GroupBatch, type GroupMode, type GroupRecord } from '../src/client.ts'
+import {
+  createSynodClient,
+  PermanentFailure,
+  SynodProblem,
+  type GroupBatch,
+  type GroupMode,
+  type GroupRecord,
+} from '../src/client.ts'
 
 const [urls = '', topic = '', mode, style, member] = process.argv.slice(3)
 const { CONCURRENCY = '4', BLOCK_MS = '0', STOP_MS, FROM: from } = process.env
@@ -48,8 +55,14 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
     record.signal.addEventListener('abort', () => say(`lost ${idOf(record)}`))
   }
   block(Number(BLOCK_MS))
-  say(isSingle ? `start ${idOf(input)} ${input.attempt}` : `batch ${records.map((each) => `${idOf(each)}:${each.attempt}`).join(' ')}`)
-  for await (const [command, id, argument] of on(commands, 'command') as AsyncIterable<[string, string, string | undefined]>) {
+  say(
+    isSingle
+      ? `start ${idOf(input)} ${input.attempt}`
+      : `batch ${records.map((each) => `${idOf(each)}:${each.attempt}`).join(' ')}`,
+  )
+  for await (const [command, id, argument] of on(commands, 'command') as AsyncIterable<
+    [string, string, string | undefined]
+  >) {
     const record = records.find((each) => idOf(each) === id)!
     if (command === 'return') return
     if (command === 'throw') throw THROWN[argument ?? 'plain']!()
@@ -57,7 +70,8 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
     else if (command === 'produce') await produce(record)
     else {
       if (command === 'done') record.done()
-      else if (command === 'release') record.release(argument === undefined ? {} : { delayMs: Number(argument) })
+      else if (command === 'release')
+        record.release(argument === undefined ? {} : { delayMs: Number(argument) })
       else record.fail({ delayMs: Number(argument ?? 0), reason: 'boom', park: command === 'park' })
       if (isSingle) return
     }
@@ -67,7 +81,9 @@ async function handle(input: GroupRecord | GroupBatch): Promise<void> {
 async function produce(record: GroupRecord): Promise<void> {
   const id = idOf(record)
   try {
-    const [receipt] = await client.produce(`${topic}-out`, [{ key: id, text: randomUUID() }], { from: record })
+    const [receipt] = await client.produce(`${topic}-out`, [{ key: id, text: randomUUID() }], {
+      from: record,
+    })
     say(`output ${id} ${receipt?.duplicate === true ? 'duplicate' : 'stored'}`)
   } catch (error) {
     process.stderr.write(`${String(error)}\n`)
@@ -77,9 +93,11 @@ async function produce(record: GroupRecord): Promise<void> {
 
 try {
   if (style === 'work') await client.work(topic, { ...options, concurrency }, handle)
-  else if (style === 'work-batch') await client.workBatch(topic, { ...options, ...batches, concurrency }, handle)
+  else if (style === 'work-batch')
+    await client.workBatch(topic, { ...options, ...batches, concurrency }, handle)
   else if (style === 'loop') for await (const record of client.consume(topic, options)) await handle(record)
-  else if (style === 'loop-batch') for await (const batch of client.consumeBatches(topic, { ...options, ...batches })) await handle(batch)
+  else if (style === 'loop-batch')
+    for await (const batch of client.consumeBatches(topic, { ...options, ...batches })) await handle(batch)
   else for await (const record of client.consume(topic, { ...options, ack: 'manual' })) void handle(record)
   say('end')
 } catch (error) {

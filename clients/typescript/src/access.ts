@@ -38,7 +38,8 @@ export class Access {
 
   constructor(options: AccessOptions) {
     const { key, token } = options
-    if (key !== undefined && token !== undefined) throw new TypeError('Pass either `key` or `token`, not both.')
+    if (key !== undefined && token !== undefined)
+      throw new TypeError('Pass either `key` or `token`, not both.')
     if (token !== undefined && typeof token !== 'function')
       throw new TypeError('The option `token` must be a function. Pass a fixed token as `key`.')
     this.#current = key === undefined ? undefined : checked(key)
@@ -99,8 +100,12 @@ interface NodeProcess {
 }
 
 function tlsOf({ caFile, certFile, keyFile }: AccessOptions): TlsOptions | undefined {
-  if ((certFile === undefined) !== (keyFile === undefined)) throw new TypeError('Pass `certFile` and `keyFile` together.')
-  const trusted = caFile === undefined ? undefined : ({ ca: readPem(caFile, 'certificate'), allowPartialTrustChain: true } as const)
+  if ((certFile === undefined) !== (keyFile === undefined))
+    throw new TypeError('Pass `certFile` and `keyFile` together.')
+  const trusted =
+    caFile === undefined
+      ? undefined
+      : ({ ca: readPem(caFile, 'certificate'), allowPartialTrustChain: true } as const)
   if (certFile === undefined || keyFile === undefined) return trusted
   return { ...trusted, cert: readPem(certFile, 'certificate'), key: readPem(keyFile, 'private key') }
 }
@@ -108,17 +113,25 @@ function tlsOf({ caFile, certFile, keyFile }: AccessOptions): TlsOptions | undef
 /** An import of node:fs would break bundlers for browsers. */
 function readPem(file: string, content: 'certificate' | 'private key'): string {
   const fs = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule?.('node:fs')
-  if (fs === undefined) throw new TypeError('The options `caFile` and `certFile` work only in Node. A browser has its own certificates.')
+  if (fs === undefined)
+    throw new TypeError(
+      'The options `caFile` and `certFile` work only in Node. A browser has its own certificates.',
+    )
   const text = fs.readFileSync(file, 'utf8')
-  if (!text.includes(`${content.toUpperCase()}-----`)) throw new TypeError(`${file} holds no ${content} in PEM format.`)
+  if (!text.includes(`${content.toUpperCase()}-----`))
+    throw new TypeError(`${file} holds no ${content} in PEM format.`)
   return text
 }
 
 /** Node does not export the agent of its `fetch`, but creates a global one when `Headers` is first used. */
 function agentFor(connect: object): unknown {
   void new Headers()
-  const agents = [2, 1].map((version): unknown => Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)))
-  const Agent = agents.find((agent) => agent !== undefined)?.constructor as (new (options: object) => unknown) | undefined
-  if (Agent === undefined) throw new TypeError('The options `caFile` and `certFile` need the `fetch` of Node.')
+  const agents = [2, 1].map((version): unknown =>
+    Reflect.get(globalThis, Symbol.for(`undici.globalDispatcher.${version}`)),
+  )
+  const Agent = agents.find((agent) => agent !== undefined)?.constructor as
+    (new (options: object) => unknown) | undefined
+  if (Agent === undefined)
+    throw new TypeError('The options `caFile` and `certFile` need the `fetch` of Node.')
   return new Agent({ connect })
 }

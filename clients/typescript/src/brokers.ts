@@ -36,7 +36,11 @@ export class Brokers {
 
   constructor(
     urls: string | readonly string[],
-    options: { readonly fetch?: typeof fetch | undefined; readonly tryMs?: number | undefined; readonly access: Access },
+    options: {
+      readonly fetch?: typeof fetch | undefined
+      readonly tryMs?: number | undefined
+      readonly access: Access
+    },
     reachability?: Reachability,
   ) {
     this.#urls = (typeof urls === 'string' ? [urls] : urls).map((url) => url.replace(/\/+$/, ''))
@@ -77,7 +81,11 @@ export class Brokers {
         if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
         // Also when giving up, so that the next call starts at another broker.
-        if (isUnclear(error) || (error instanceof SynodProblem && error.problem.retryable && !isLimited(error))) this.moveOn(url)
+        if (
+          isUnclear(error) ||
+          (error instanceof SynodProblem && error.problem.retryable && !isLimited(error))
+        )
+          this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
         const isOver = failures === request.triesMax || Date.now() + pauseMs > giveUpAtMs
@@ -101,7 +109,12 @@ export class Brokers {
     return this.#once(url, request, await this.#access.credential(), giveUpAtMs - Date.now())
   }
 
-  async #once(url: string, request: BrokerRequest, credential: string | undefined, leftMs: number): Promise<Response> {
+  async #once(
+    url: string,
+    request: BrokerRequest,
+    credential: string | undefined,
+    leftMs: number,
+  ): Promise<Response> {
     const { signal } = request
     signal?.throwIfAborted()
     const abort = new AbortController()
@@ -124,11 +137,17 @@ export class Brokers {
     }
   }
 
-  #answer(url: string, request: BrokerRequest, credential: string | undefined, signal: AbortSignal): Promise<Response> {
+  #answer(
+    url: string,
+    request: BrokerRequest,
+    credential: string | undefined,
+    signal: AbortSignal,
+  ): Promise<Response> {
     const { method, path, headers = {}, body } = request
     const init = {
       method,
-      headers: credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
+      headers:
+        credential === undefined ? { ...headers } : { ...headers, authorization: `Bearer ${credential}` },
       // A redirect could lead to plain HTTP, or to a host that is not a broker.
       redirect: credential === undefined && !this.#access.hasCertificate ? 'follow' : 'manual',
       signal,

@@ -1,8 +1,18 @@
 import { Access, type AccessOptions } from './access.ts'
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
 import { base64Of } from './frames.ts'
-import { consume, consumeBatches, work, workBatch } from './groups/consume.ts'
-import type { ConsumeBatchesOptions, ConsumeOptions, GroupBatch, Handler, WorkBatchOptions, WorkOptions } from './groups/consume.ts'
+import {
+  consume,
+  consumeBatches,
+  work,
+  workBatch,
+  type ConsumeBatchesOptions,
+  type ConsumeOptions,
+  type GroupBatch,
+  type Handler,
+  type WorkBatchOptions,
+  type WorkOptions,
+} from './groups/consume.ts'
 import type { GroupRecord } from './groups/lease.ts'
 import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
@@ -20,13 +30,27 @@ import type {
   TopicSpec,
 } from './options.ts'
 import { Reachability } from './reachability.ts'
-import { placesOf, type Receipt, type RecordBatch, type RecordInput, type RecordPage, type SynodRecord } from './records.ts'
+import {
+  placesOf,
+  type Receipt,
+  type RecordBatch,
+  type RecordInput,
+  type RecordPage,
+  type SynodRecord,
+} from './records.ts'
 import { stream } from './stream.ts'
 import { eachBatch, eachRecord, type EachBatchOptions, type EachRecordOptions } from './subscribe.ts'
 
 export type { AccessOptions } from './access.ts'
 export type { Credit, Failure, GroupMode } from './frames.ts'
-export type { ConsumeBatchesOptions, ConsumeOptions, GroupBatch, Handler, WorkBatchOptions, WorkOptions } from './groups/consume.ts'
+export type {
+  ConsumeBatchesOptions,
+  ConsumeOptions,
+  GroupBatch,
+  Handler,
+  WorkBatchOptions,
+  WorkOptions,
+} from './groups/consume.ts'
 export { PermanentFailure } from './groups/failure.ts'
 export { LeaseLost, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
@@ -125,13 +149,21 @@ export function createSynodClient(
   ): Promise<Response> => brokers.request({ ...request, isRepeatable: true, timeoutMs, triesMax, signal })
   const get = async (path: string, more: CallOptions = {}): Promise<unknown> =>
     (await send({ method: 'GET', path }, more)).json()
-  const postBatch = async (path: string, body: string, headers: BrokerRequest['headers'], more: CallOptions) => {
+  const postBatch = async (
+    path: string,
+    body: string,
+    headers: BrokerRequest['headers'],
+    more: CallOptions,
+  ) => {
     const answer = await send({ method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }, more)
     return ((await answer.json()) as { results: readonly Receipt[] }).results
   }
   return {
     async createTopic(topic, spec = {}, more = {}) {
-      await send({ method: 'PUT', path: pathOf(topic), headers: JSON_HEADERS, body: JSON.stringify(spec) }, more)
+      await send(
+        { method: 'PUT', path: pathOf(topic), headers: JSON_HEADERS, body: JSON.stringify(spec) },
+        more,
+      )
     },
     async produce(topic, records, more = {}) {
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
@@ -164,7 +196,10 @@ export function createSynodClient(
         recordCount: 1,
         describe: () => JSON.stringify([path, headers, base64Of(body)]),
         async send(identity) {
-          const answer = await send({ method: 'POST', path, headers: { ...identity, ...headers }, body }, more)
+          const answer = await send(
+            { method: 'POST', path, headers: { ...identity, ...headers }, body },
+            more,
+          )
           return [(await answer.json()) as Receipt]
         },
       })
@@ -187,14 +222,22 @@ export function createSynodClient(
       const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
       return stream(brokers, { path, headers: readHeaders(more), follow, timeoutMs, signal })
     },
-    subscribe: (topic, more = {}) => eachRecord({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    subscribe: (topic, more = {}) =>
+      eachRecord({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    subscribeBatches: (topic, more = {}) =>
+      eachBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
     consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    work: (topic, more, handler) => work({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
-    consumeBatches: (topic, more) => consumeBatches({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
-    workBatch: (topic, more, handler) => workBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
+    work: (topic, more, handler) =>
+      work({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
+    consumeBatches: (topic, more) =>
+      consumeBatches({ fetch, WebSocket, ...more, urls, topic, access }, reachability),
+    workBatch: (topic, more, handler) =>
+      workBatch({ fetch, WebSocket, ...more, urls, topic, access }, reachability, handler),
     async createToken(spec = {}, more = {}) {
-      const answer = await send({ method: 'POST', path: '/v1/tokens', headers: JSON_HEADERS, body: JSON.stringify(spec) }, more)
+      const answer = await send(
+        { method: 'POST', path: '/v1/tokens', headers: JSON_HEADERS, body: JSON.stringify(spec) },
+        more,
+      )
       return (await answer.json()) as Token
     },
     get,
@@ -205,7 +248,10 @@ export function createSynodClient(
 export function subscribe(
   options: SubscribeOptions & AccessOptions & Pick<ClientOptions, 'onWarning'>,
 ): AsyncGenerator<SynodRecord, void, void> {
-  return eachRecord({ ...options, access: new Access(options) }, new Reachability(options.urls, options.onWarning))
+  return eachRecord(
+    { ...options, access: new Access(options) },
+    new Reachability(options.urls, options.onWarning),
+  )
 }
 
 function pathOf(topic: string): string {
@@ -214,7 +260,8 @@ function pathOf(topic: string): string {
 
 function queryOf(parameters: Readonly<Record<string, string | number | boolean | undefined>>): string {
   const query = new URLSearchParams()
-  for (const [name, value] of Object.entries(parameters)) if (value !== undefined) query.set(name, String(value))
+  for (const [name, value] of Object.entries(parameters))
+    if (value !== undefined) query.set(name, String(value))
   return query.size === 0 ? '' : `?${query.toString()}`
 }
 
@@ -236,7 +283,8 @@ function readHeaders({ readAfter = [] }: ReadOptions): Record<string, string> {
 /** Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names. */
 function recordHeaders({ headers = {} }: ProduceBytesOptions): Record<string, string> {
   const list = Object.entries(headers).map(
-    ([name, value]) => `${name}=${base64Of(typeof value === 'string' ? new TextEncoder().encode(value) : value)}`,
+    ([name, value]) =>
+      `${name}=${base64Of(typeof value === 'string' ? new TextEncoder().encode(value) : value)}`,
   )
   return list.length === 0 ? {} : { 'record-headers-base64': list.join(',') }
 }

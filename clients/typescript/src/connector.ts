@@ -42,7 +42,15 @@ export class Connector {
   }
 
   open(listener: SocketListener): FrameSocket {
-    return new FrameSocket({ WebSocket: this.#WebSocket, url: this.url, access: this.#options.access, warn: this.#reachability.warn }, listener)
+    return new FrameSocket(
+      {
+        WebSocket: this.#WebSocket,
+        url: this.url,
+        access: this.#options.access,
+        warn: this.#reachability.warn,
+      },
+      listener,
+    )
   }
 
   resetBackoff(): void {
@@ -67,7 +75,8 @@ export class Connector {
     if (isUnreachable(error)) this.#reachability.failed(url, error.message)
     if (error !== undefined || this.#options.signal?.aborted === true) return error
     const isRenewed = sent !== (await this.#options.access.credential().catch(() => undefined))
-    if (!isRenewed) this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
+    if (!isRenewed)
+      this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
     return undefined
   }
 
@@ -76,7 +85,14 @@ export class Connector {
     const path = `/v1/topics/${encodeURIComponent(this.#options.topic)}`
     const { signal } = this.#options
     try {
-      await this.#brokers.request({ method: 'GET', path, isRepeatable: true, timeoutMs: TRY_MS, triesMax: 1, signal })
+      await this.#brokers.request({
+        method: 'GET',
+        path,
+        isRepeatable: true,
+        timeoutMs: TRY_MS,
+        triesMax: 1,
+        signal,
+      })
       return undefined
     } catch (error) {
       return signal?.aborted === true ? undefined : error

@@ -79,7 +79,8 @@ export class Feed {
   #accept(frame: RecordsFrame): RecordsFrame {
     for (const { partition, offset } of frame.records) {
       const expected = this.#next.get(partition) ?? offset
-      if (offset !== expected) throw new Error(`Expected record ${expected} of partition ${partition}, got ${offset}.`)
+      if (offset !== expected)
+        throw new Error(`Expected record ${expected} of partition ${partition}, got ${offset}.`)
       this.#next.set(partition, offset + 1)
     }
     this.#cursor = frame.cursor

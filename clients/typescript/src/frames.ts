@@ -112,7 +112,12 @@ export type ServerFrame =
   | { readonly type: 'assigned'; readonly partitions: readonly Assignment[] }
   | { readonly type: 'revoking'; readonly partitions: readonly Claim[] }
   | { readonly type: 'revoked'; readonly partitions: readonly Claim[]; readonly reason: string }
-  | { readonly type: 'acked'; readonly id: string; readonly lost: readonly string[]; readonly leaseMs?: number }
+  | {
+      readonly type: 'acked'
+      readonly id: string
+      readonly lost: readonly string[]
+      readonly leaseMs?: number
+    }
   | { readonly type: 'heartbeat'; readonly subs: readonly GroupTimes[] }
   | { readonly type: 'reset'; readonly lost: number }
   | { readonly type: 'goaway' }
@@ -144,18 +149,18 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
   const values: (Uint8Array | undefined)[] = []
   const sizesBytes: number[] = []
   let at = headerEnd
-  const records = header.records.map(({ form, size, appendedAt: _at, headerList: _list, ...head }): SynodRecord => {
-    const keyBytes = keyBytesOf(head)?.length ?? 0
-    sizesBytes.push(keyBytes + (size ?? 0))
-    const value = size === undefined ? undefined : new Uint8Array(data, at, size)
-    values.push(value)
-    if (value === undefined) return head
-    at += value.length
-    if (form === 'json') return { ...head, value: JSON.parse(decoder.decode(value)) as unknown }
-    return form === 'text'
-      ? { ...head, text: decoder.decode(value) }
-      : { ...head, base64: base64Of(value) }
-  })
+  const records = header.records.map(
+    ({ form, size, appendedAt: _at, headerList: _list, ...head }): SynodRecord => {
+      const keyBytes = keyBytesOf(head)?.length ?? 0
+      sizesBytes.push(keyBytes + (size ?? 0))
+      const value = size === undefined ? undefined : new Uint8Array(data, at, size)
+      values.push(value)
+      if (value === undefined) return head
+      at += value.length
+      if (form === 'json') return { ...head, value: JSON.parse(decoder.decode(value)) as unknown }
+      return form === 'text' ? { ...head, text: decoder.decode(value) } : { ...head, base64: base64Of(value) }
+    },
+  )
   return { ...header, records, values, sizesBytes }
 }
 

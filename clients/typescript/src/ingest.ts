@@ -45,7 +45,8 @@ export async function ingest(
   const { partitions, config } = await target.topic()
   const partitionCount = partitions.length
   const hash = HASHES[config.partitioner]
-  if (hash === undefined) throw new Error(`This client does not support the partitioner '${config.partitioner}'.`)
+  if (hash === undefined)
+    throw new Error(`This client does not support the partitioner '${config.partitioner}'.`)
   const batchBytes = Math.min(BATCH_BYTES, Math.floor(BUFFER_BYTES / partitionCount))
   const [first, rest] = [`${key}#0`, `${key}#1`]
   const pending = new Map<number, Pending>()
@@ -53,11 +54,20 @@ export async function ingest(
 
   async function flush(partition: number, { producerId, seq, records: batch }: Pending): Promise<void> {
     const headers = { 'producer-id': producerId, 'producer-epoch': '0', 'producer-seq': String(seq) }
-    const receipts = await target.postBatch(`{"records":[${batch.join(',')}]}`, headers).catch((error: unknown) => {
-      throw error instanceof SynodProblem && Number(error.problem['expectedSeq']) > seq ? keyReused(key, error) : error
-    })
+    const receipts = await target
+      .postBatch(`{"records":[${batch.join(',')}]}`, headers)
+      .catch((error: unknown) => {
+        throw error instanceof SynodProblem && Number(error.problem['expectedSeq']) > seq
+          ? keyReused(key, error)
+          : error
+      })
     for (const { duplicate } of receipts) result[duplicate ? 'duplicates' : 'stored']++
-    pending.set(partition, { producerId: rest, seq: producerId === first ? 0 : seq + batch.length, records: [], bytes: 0 })
+    pending.set(partition, {
+      producerId: rest,
+      seq: producerId === first ? 0 : seq + batch.length,
+      records: [],
+      bytes: 0,
+    })
   }
 
   for await (const record of records) {

@@ -64,5 +64,7 @@ export function isExpired(error: unknown): boolean {
 
 /** Nothing answered, or only a proxy in front of the broker did. */
 export function isUnreachable(error: unknown): error is Error {
-  return error instanceof NoResponse || (error instanceof SynodProblem && error.code === 'unexpected-response')
+  return (
+    error instanceof NoResponse || (error instanceof SynodProblem && error.code === 'unexpected-response')
+  )
 }

@@ -17,6 +17,7 @@ export class Reachability {
   readonly #failures = new Map<string, string>()
   #quietUntilMs = 0
 
+  // oxlint-disable-next-line no-console -- A library has no other default place for a warning.
   constructor(urls: string | readonly string[], warn = (message: string): void => console.warn(message)) {
     this.#threshold = Math.min(new Set([urls].flat()).size, FAILED_BROKERS_MAX)
     this.warn = warn

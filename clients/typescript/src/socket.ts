@@ -64,7 +64,10 @@ export class FrameSocket {
     this.#listener = listener
     options.access
       .credential()
-      .then((credential) => this.#connect(credential), () => this.drop())
+      .then(
+        (credential) => this.#connect(credential),
+        () => this.drop(),
+      )
       .catch((error: Error) => this.fail(error))
   }
 
@@ -78,7 +81,10 @@ export class FrameSocket {
 
   /** Closes the socket in order to reconnect. */
   drop(): void {
-    this.#end(this.#hasOpened ? { kind: 'broken' } : { kind: 'never-open', credential: this.#credential }, WILL_RECONNECT)
+    this.#end(
+      this.#hasOpened ? { kind: 'broken' } : { kind: 'never-open', credential: this.#credential },
+      WILL_RECONNECT,
+    )
   }
 
   fail(error: Error): void {
@@ -130,7 +136,8 @@ export class FrameSocket {
       const frame = decodeFrame(data)
       if (frame.type === 'goaway') this.drop()
       else if (frame.type === 'expiring') this.#renew().catch((error: Error) => this.#warnOfRenewal(error))
-      else if (frame.type === 'error' && frame.id === RENEWAL_ID) this.#warnOfRenewal(new SynodProblem(frame.problem))
+      else if (frame.type === 'error' && frame.id === RENEWAL_ID)
+        this.#warnOfRenewal(new SynodProblem(frame.problem))
       else if (frame.type === 'error') this.fail(new SynodProblem(frame.problem))
       else this.#listener.onFrame(frame)
     } catch {

@@ -22,7 +22,12 @@ export async function* stream(
   brokers: Brokers,
   request: StreamRequest,
 ): AsyncGenerator<SynodRecord, void, void> {
-  const response = await brokers.request({ ...request, method: 'GET', isRepeatable: true, bodyForm: 'stream' })
+  const response = await brokers.request({
+    ...request,
+    method: 'GET',
+    isRepeatable: true,
+    bodyForm: 'stream',
+  })
   if (response.body === null) return
   // Not every browser iterates over a body by itself.
   const reader = response.body.getReader()
@@ -65,5 +70,6 @@ async function* lines(reader: ChunkReader): AsyncGenerator<string, void, void> {
       if (line !== '') yield line
     }
   }
-  if (pieces.join('') + decoder.decode() !== '') throw new NoResponse('The stream ended in the middle of a line.')
+  if (pieces.join('') + decoder.decode() !== '')
+    throw new NoResponse('The stream ended in the middle of a line.')
 }

@@ -41,7 +41,8 @@ export async function* eachBatch(
   reachability: Reachability,
 ): AsyncGenerator<RecordBatch, void, void> {
   const { limit = 500, waitMs = 200 } = options
-  if (!Number.isInteger(limit) || limit < 1) throw new RangeError('The limit of a batch must be a positive integer.')
+  if (!Number.isInteger(limit) || limit < 1)
+    throw new RangeError('The limit of a batch must be a positive integer.')
   const feed = new Feed(options, { ...CREDIT, records: limit }, reachability)
   try {
     for (let frame = await feed.next(); frame !== undefined; frame = await feed.next()) {

@@ -42,7 +42,10 @@ const SINGLE: Intake = { limit: 1, waitMs: 0, isManual: false }
 const recordOf = ({ records }: Job): GroupRecord => records[0] as GroupRecord
 const batchOf = ({ records }: Job): GroupBatch => records
 
-export function consume(options: ConsumeOptions & LinkOptions, reachability: Reachability): AsyncGenerator<GroupRecord, void, void> {
+export function consume(
+  options: ConsumeOptions & LinkOptions,
+  reachability: Reachability,
+): AsyncGenerator<GroupRecord, void, void> {
   return loop(options, reachability, recordOf, () => {
     checkOptions(options, [...GROUP_OPTIONS, 'ack'])
     return { ...SINGLE, isManual: options.ack === 'manual' }
@@ -59,7 +62,11 @@ export function consumeBatches(
   })
 }
 
-export async function work(options: WorkOptions & LinkOptions, reachability: Reachability, handler: Handler): Promise<void> {
+export async function work(
+  options: WorkOptions & LinkOptions,
+  reachability: Reachability,
+  handler: Handler,
+): Promise<void> {
   checkOptions(options, WORK_OPTIONS)
   await pool(options, reachability, recordOf, SINGLE, handler)
 }
@@ -117,7 +124,8 @@ async function pool<Input>(
   intake: Intake,
   handler: Handler<Input>,
 ): Promise<void> {
-  if (typeof handler !== 'function') throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
+  if (typeof handler !== 'function')
+    throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
   const { concurrency = 1, onError } = options
   checkRange('concurrency', concurrency, 1, 1_000)
   const onThrown = (job: Job, error: unknown): void => {
@@ -163,17 +171,24 @@ function batchIntake({ limit = 100, waitMs = 100 }: ConsumeBatchesOptions): Inta
 }
 
 /** In plain JavaScript, no compiler catches a misspelled option. */
-function checkOptions<Options extends GroupOptions>(options: Options, known: readonly (keyof Options & string)[]): void {
-  const unknown = Object.keys(options).find((name) => !LINK_OPTIONS.has(name) && !known.some((each) => each === name))
+function checkOptions<Options extends GroupOptions>(
+  options: Options,
+  known: readonly (keyof Options & string)[],
+): void {
+  const unknown = Object.keys(options).find(
+    (name) => !LINK_OPTIONS.has(name) && !known.some((each) => each === name),
+  )
   if (unknown !== undefined)
     throw new TypeError(
       `Unknown option '${unknown}'. The options are: ${known.join(', ')}. ` +
         'To change a setting of the group, such as leaseMs or timeoutMs, use `synod group set`.',
     )
-  if (typeof options.group !== 'string') throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
+  if (typeof options.group !== 'string')
+    throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
   checkRange('stopTimeoutMs', options.stopTimeoutMs ?? 0, 0, 86_400_000)
 }
 
 function checkRange(name: string, value: number, min: number, max: number): void {
-  if (!Number.isInteger(value) || value < min || value > max) throw new RangeError(`The ${name} must be a whole number from ${min} to ${max}.`)
+  if (!Number.isInteger(value) || value < min || value > max)
+    throw new RangeError(`The ${name} must be a whole number from ${min} to ${max}.`)
 }

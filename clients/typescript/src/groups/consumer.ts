@@ -1,6 +1,14 @@
 import type { ServerFrame } from '../frames.ts'
 import type { Reachability } from '../reachability.ts'
-import { DONE, failed, GIVEN_BACK, type GroupRecord, type Lease, type LeaseLost, type Outcome } from './lease.ts'
+import {
+  DONE,
+  failed,
+  GIVEN_BACK,
+  type GroupRecord,
+  type Lease,
+  type LeaseLost,
+  type Outcome,
+} from './lease.ts'
 import { Link, type LinkOptions } from './link.ts'
 import type { Intake, Mode } from './mode.ts'
 import { OrderedMode } from './ordered.ts'
@@ -155,7 +163,12 @@ export class Consumer {
   }
 
   #receive(frame: ServerFrame, isCurrentAgain: boolean): void {
-    if (frame.type === 'subscribed') this.#mode ??= new (frame.mode === 'queue' ? QueueMode : OrderedMode)(this.#link, this.warnings, this.#handlers)
+    if (frame.type === 'subscribed')
+      this.#mode ??= new (frame.mode === 'queue' ? QueueMode : OrderedMode)(
+        this.#link,
+        this.warnings,
+        this.#handlers,
+      )
     else if (frame.type === 'end') return this.#end()
     else if (frame.type === 'reset') this.warnings.trimmed(frame.lost)
     this.#listenedAtMs = this.#pulse()
@@ -189,7 +202,11 @@ export class Consumer {
     this.#tickedAtMs = nowMs
     if (this.#mode === undefined) return
     if (stillMs >= this.#link.leaseMs / 3) {
-      this.warnings.stalled(this.#leases().filter(({ isAborted }) => !isAborted), stillMs, this.#link.leaseMs)
+      this.warnings.stalled(
+        this.#leases().filter(({ isAborted }) => !isAborted),
+        stillMs,
+        this.#link.leaseMs,
+      )
       this.#link.doubt()
     }
     // The broker's replies may be waiting unread.
@@ -219,12 +236,20 @@ export class Consumer {
 
   #warnOfWaits(nowMs: number): void {
     const oldest = this.#running.values().next().value
-    const silentSinceMs = Math.max(this.#link.silentSinceMs ?? this.#mode?.waitingSinceMs ?? nowMs, this.#stalledAtMs)
+    const silentSinceMs = Math.max(
+      this.#link.silentSinceMs ?? this.#mode?.waitingSinceMs ?? nowMs,
+      this.#stalledAtMs,
+    )
     const isOutage = nowMs - silentSinceMs >= OUTAGE_MS && !this.#link.isClosed
     if (isOutage && !this.#hasWarnedOfOutage && oldest !== undefined) this.warnings.outage(this.#leases())
     this.#hasWarnedOfOutage = isOutage && (this.#hasWarnedOfOutage || oldest !== undefined)
     const isWaiting = this.#handlers.isManual && this.#handlers.idleCount(this.#running.size) > 0
-    if (isWaiting && !this.#hasWarnedOfAcks && oldest !== undefined && nowMs - oldest.sinceMs >= this.#link.leaseMs) {
+    if (
+      isWaiting &&
+      !this.#hasWarnedOfAcks &&
+      oldest !== undefined &&
+      nowMs - oldest.sinceMs >= this.#link.leaseMs
+    ) {
       this.#hasWarnedOfAcks = true
       this.warnings.unacknowledged(this.#leases())
     }

@@ -15,7 +15,10 @@ const SEPARATOR = ' <- '
 export function failureWithinBounds({ delayMs, reason, park }: Failure): Failure {
   return {
     delayMs: park === true ? undefined : delayWithinBounds(delayMs),
-    reason: reason === undefined ? undefined : cut(typeof reason === 'string' ? reason : reasonFor(reason), REASON_BYTES_MAX),
+    reason:
+      reason === undefined
+        ? undefined
+        : cut(typeof reason === 'string' ? reason : reasonFor(reason), REASON_BYTES_MAX),
     park: park === true ? true : undefined,
   }
 }
@@ -54,7 +57,8 @@ function chainOf(thrown: unknown): unknown[] {
 
 function describe(value: unknown): string {
   if (typeof value === 'string' && value.trim() !== '') return value
-  if (typeof value !== 'object' || value === null) return `The handler threw ${typeof value === 'string' ? 'an empty text' : String(value)}`
+  if (typeof value !== 'object' || value === null)
+    return `The handler threw ${typeof value === 'string' ? 'an empty text' : String(value)}`
   const { name, message, code, stack } = value as Record<string, unknown>
   if (typeof message !== 'string' || typeof stack !== 'string') return fieldsOf(value)
   const type = name === 'Error' ? value.constructor.name || name : String(name)

@@ -89,7 +89,8 @@ export class Lease {
   readonly sizeBytes: number
   readonly receivedAtMs: number
   /** The produces `from` this record, by topic. */
-  outputs: Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }> | undefined
+  outputs:
+    Map<string, { readonly request: string; readonly state: 'running' | 'stored' | 'failed' }> | undefined
   outcome: Outcome | undefined
   isAborted = false
   /** In ordered mode: an earlier record of the partition is not done. */
@@ -159,12 +160,19 @@ export class Lease {
   /** A running output could still fail, or be overtaken by that of the next record. */
   checkOutputs(): void {
     if (this.outputs !== undefined && [...this.outputs.values()].some(({ state }) => state === 'running'))
-      throw new Error(`The output of record ${this.id} is not stored yet. Await \`produce\` before the record is done.`)
+      throw new Error(
+        `The output of record ${this.id} is not stored yet. Await \`produce\` before the record is done.`,
+      )
   }
 
   abort(why: string, kind: LeaseLost['kind'] = 'lost'): void {
     this.isAborted = true
     this.#abort ??= new AbortController()
-    this.#abort.abort(new LeaseLost(`The lease of record ${this.id} has ended: ${why}. Another worker may get the record.`, kind))
+    this.#abort.abort(
+      new LeaseLost(
+        `The lease of record ${this.id} has ended: ${why}. Another worker may get the record.`,
+        kind,
+      ),
+    )
   }
 }

@@ -155,7 +155,16 @@ export class Link {
     this.#credit = { records: 0, bytes: 0 }
     return new Promise((resolve) => {
       this.#socket = this.#connector.open({
-        onOpen: () => this.#socket?.send({ type: 'subscribe', id: SID, sid: SID, topic, group: this.#group, from, credit: this.#credit }),
+        onOpen: () =>
+          this.#socket?.send({
+            type: 'subscribe',
+            id: SID,
+            sid: SID,
+            topic,
+            group: this.#group,
+            from,
+            credit: this.#credit,
+          }),
         onFrame: (frame) => this.#receive(frame),
         onEnd: (end) => {
           resolve(end)
@@ -172,7 +181,8 @@ export class Link {
     const wasCurrent = this.isCurrent
     this.#heard()
     if (frame.type === 'subscribed') {
-      if (frame.mode === undefined) return this.#socket?.fail(new Error('This broker does not support consumer groups. Upgrade it.'))
+      if (frame.mode === undefined)
+        return this.#socket?.fail(new Error('This broker does not support consumer groups. Upgrade it.'))
       this.#joined(frame, frame.mode)
     } else if (frame.type === 'heartbeat' && frame.subs[0] !== undefined) this.#configure(frame.subs[0])
     else if (frame.type === 'pong') this.#pings.answered++

@@ -68,7 +68,13 @@ export class OrderedMode implements Mode {
         if (partition?.fence !== claim.fence || partition.state === 'gone') continue
         if (frame.type === 'revoking') this.#revoke(partition)
         else if (frame.reason === 'lease') this.#suspend(partition, nowMs)
-        else this.#end(partition, frame.reason === 'seek' ? 'a seek moved the group' : `its partition was revoked (${frame.reason})`)
+        else
+          this.#end(
+            partition,
+            frame.reason === 'seek'
+              ? 'a seek moved the group'
+              : `its partition was revoked (${frame.reason})`,
+          )
       }
     }
   }
@@ -83,20 +89,31 @@ export class OrderedMode implements Mode {
   }
 
   tick(nowMs: number): void {
-    if (nowMs >= this.#extendedAtMs + this.#link.leaseMs / 3 && this.#some(({ state }) => state === 'revoking')) {
+    if (
+      nowMs >= this.#extendedAtMs + this.#link.leaseMs / 3 &&
+      this.#some(({ state }) => state === 'revoking')
+    ) {
       this.#extendedAtMs = nowMs
       this.#link.send({ type: 'ack', sid: SID, extend: true })
     }
     if (!this.#link.isCurrent) return
     for (const partition of this.#partitions.values())
-      if (partition.state === 'suspended' && nowMs >= Math.max(partition.suspendedAtMs, this.#currentAtMs) + RETURN_MS)
+      if (
+        partition.state === 'suspended' &&
+        nowMs >= Math.max(partition.suspendedAtMs, this.#currentAtMs) + RETURN_MS
+      )
         this.#loseToOther(partition)
   }
 
   creditFor(): number {
     if (this.#isFull()) {
       // All buffered records wait for busy handlers. They must not keep the records of other partitions out.
-      if (!this.#some(({ state, buffer, handlerCount }) => state === 'owned' && buffer.length + handlerCount === 0)) return 0
+      if (
+        !this.#some(
+          ({ state, buffer, handlerCount }) => state === 'owned' && buffer.length + handlerCount === 0,
+        )
+      )
+        return 0
       const pausedCount = this.#paused.size
       for (const partition of this.#turns) this.#paused.add(partition)
       if (this.#paused.size > pausedCount) this.#sendPaused()
@@ -147,7 +164,15 @@ export class OrderedMode implements Mode {
   #assign({ partition: index, fence, source, nextOffset, attempt }: Assignment): void {
     const partition = this.#partitions.get(index)
     if (partition === undefined) {
-      const fresh = { index, fence, source, nextOffset, suspendedAtMs: 0, advancedAtMs: -Infinity, handlerCount: 0 }
+      const fresh = {
+        index,
+        fence,
+        source,
+        nextOffset,
+        suspendedAtMs: 0,
+        advancedAtMs: -Infinity,
+        handlerCount: 0,
+      }
       return void this.#partitions.set(index, { ...fresh, state: 'owned', open: [], buffer: [] })
     }
     if (partition.fence === fence && partition.source === source && partition.state !== 'suspended') {
@@ -159,10 +184,14 @@ export class OrderedMode implements Mode {
     if (partition.source !== source) {
       this.#end(partition, 'a seek moved the group')
       partition.nextOffset = nextOffset
-    } else if (first?.outcome !== undefined && (nextOffset > first.offset || (nextOffset === first.offset && attempt > first.attempt))) {
+    } else if (
+      first?.outcome !== undefined &&
+      (nextOffset > first.offset || (nextOffset === first.offset && attempt > first.attempt))
+    ) {
       // The broker has already counted this failure.
       this.#end(partition, 'an earlier record failed')
-    } else if (partition.state === 'suspended' && nextOffset > (first?.offset ?? partition.nextOffset)) this.#loseToOther(partition)
+    } else if (partition.state === 'suspended' && nextOffset > (first?.offset ?? partition.nextOffset))
+      this.#loseToOther(partition)
     partition.state = 'owned'
     partition.fence = fence
     partition.source = source
@@ -174,7 +203,8 @@ export class OrderedMode implements Mode {
     for (const lease of Lease.allOf(frame, nowMs)) {
       const partition = this.#partitions.get(lease.partition)
       if (partition === undefined || !isHeld(partition) || partition.fence !== frame.fence) continue
-      if (lease.offset < partition.nextOffset || lease.offset <= (partition.open.at(-1)?.offset ?? -1)) continue
+      if (lease.offset < partition.nextOffset || lease.offset <= (partition.open.at(-1)?.offset ?? -1))
+        continue
       partition.buffer.push(lease)
       this.#buffered.records++
       this.#buffered.bytes += lease.sizeBytes
@@ -194,15 +224,18 @@ export class OrderedMode implements Mode {
     const outcome = first?.outcome
     if (first === undefined || outcome === undefined || outcome.type === 'done') {
       const { nextOffset } = partition
-      if (nextOffset > committedOffset) this.#link.send({ type: 'ack', sid: SID, positions: [{ partition: index, fence, nextOffset }] })
+      if (nextOffset > committedOffset)
+        this.#link.send({ type: 'ack', sid: SID, positions: [{ partition: index, fence, nextOffset }] })
       return
     }
     // The record stays open until `revoked` confirms its outcome, which is otherwise sent again.
-    if (outcome.type === 'failed') this.#link.send({ type: 'ack', sid: SID, failed: [{ record: first.id, fence, ...outcome.failure }] })
+    if (outcome.type === 'failed')
+      this.#link.send({ type: 'ack', sid: SID, failed: [{ record: first.id, fence, ...outcome.failure }] })
     else this.#link.send({ type: 'ack', sid: SID, released: [first.id], fence, delayMs: outcome.delayMs })
     partition.state = 'ending'
     this.#unbuffer(partition, Infinity)
-    for (const lease of open.splice(1)) if (lease.outcome === undefined) lease.abort('an earlier record of its partition comes again')
+    for (const lease of open.splice(1))
+      if (lease.outcome === undefined) lease.abort('an earlier record of its partition comes again')
   }
 
   /** Releases the partition, or waits for its handlers first. */
@@ -210,7 +243,11 @@ export class OrderedMode implements Mode {
     if (!isHeld(partition)) return
     partition.state = 'revoking'
     if (partition.handlerCount > 0) return
-    this.#link.send({ type: 'release', sid: SID, partitions: [{ partition: partition.index, fence: partition.fence }] })
+    this.#link.send({
+      type: 'release',
+      sid: SID,
+      partitions: [{ partition: partition.index, fence: partition.fence }],
+    })
     // Until `revoked`, the last commit may not have arrived.
     partition.state = 'ending'
     this.#unbuffer(partition, Infinity)
@@ -225,7 +262,8 @@ export class OrderedMode implements Mode {
 
   #loseToOther(partition: Partition): void {
     const { index, open, nextOffset, advancedAtMs, suspendedAtMs } = partition
-    if (open.length === 0 && advancedAtMs > suspendedAtMs - this.#link.leaseMs) this.#warnings.late([{ id: `${index}@${nextOffset - 1}` }], MOVED)
+    if (open.length === 0 && advancedAtMs > suspendedAtMs - this.#link.leaseMs)
+      this.#warnings.late([{ id: `${index}@${nextOffset - 1}` }], MOVED)
     this.#end(partition, MOVED)
   }
 

@@ -18,16 +18,26 @@ export async function produceOnce(input: GroupRecord, output: Output): Promise<r
   const { id } = lease
   lease.outputs ??= new Map()
   const { outputs } = lease
-  if (lease.outcome !== undefined) throw new Error(`Record ${id} is already finished. Produce its output before it is done, failed or released.`)
+  if (lease.outcome !== undefined)
+    throw new Error(
+      `Record ${id} is already finished. Produce its output before it is done, failed or released.`,
+    )
   // The broker would drop the output of the earlier record, if that came later.
-  if (lease.isBehind) throw new Error(`Record ${id} cannot have an output yet. Call \`done\` on the earlier records of its partition first.`)
+  if (lease.isBehind)
+    throw new Error(
+      `Record ${id} cannot have an output yet. Call \`done\` on the earlier records of its partition first.`,
+    )
   // The broker would take a second output for a repeat of the first, and drop it.
   const earlier = outputs.get(topic)
   if (earlier !== undefined && (earlier.state !== 'failed' || earlier.request !== request))
-    throw new Error(`Record ${id} already has an output in '${topic}'. Pass all its records for that topic to one call.`)
+    throw new Error(
+      `Record ${id} already has an output in '${topic}'. Pass all its records for that topic to one call.`,
+    )
   outputs.set(topic, { request, state: 'running' })
   try {
-    const receipts = await output.send(headersOf(input)).catch((error: unknown) => asDuplicates(error, output))
+    const receipts = await output
+      .send(headersOf(input))
+      .catch((error: unknown) => asDuplicates(error, output))
     outputs.set(topic, { request, state: 'stored' })
     return receipts
   } catch (error) {
@@ -38,7 +48,12 @@ export async function produceOnce(input: GroupRecord, output: Output): Promise<r
 
 function headersOf({ source, fence, offset }: GroupRecord): Record<string, string> {
   if (fence === undefined) return { 'idempotency-key': `${source}@${offset}` }
-  return { 'producer-id': source, 'producer-epoch': String(fence), 'producer-seq': String(offset), 'producer-gaps': 'true' }
+  return {
+    'producer-id': source,
+    'producer-epoch': String(fence),
+    'producer-seq': String(offset),
+    'producer-gaps': 'true',
+  }
 }
 
 /** A reused key means that an earlier attempt stored a different output, for example with another timestamp. That one counts. */
@@ -49,6 +64,11 @@ function asDuplicates(error: unknown, { topic, recordCount }: Output): readonly 
   return (results as readonly (Receipt | { readonly problem: Problem })[]).map((result) => {
     if (!('problem' in result)) return result
     if (result.problem.code !== 'idempotency-key-reused') throw error
-    return { topic, partition: Number(result.problem.partition), timestamp: new Date().toISOString(), duplicate: true }
+    return {
+      topic,
+      partition: Number(result.problem.partition),
+      timestamp: new Date().toISOString(),
+      duplicate: true,
+    }
   })
 }

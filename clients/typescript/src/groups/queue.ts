@@ -89,7 +89,9 @@ export class QueueMode implements Mode {
     // A retried record is a batch of its own, so that it cannot be parked for the fault of another.
     const retryAt = this.#limit === 1 ? -1 : this.#ready.findIndex(({ attempt }) => attempt > 1)
     if (retryAt >= 0) return this.#ready.splice(0, Math.min(Math.max(1, retryAt), this.#limit))
-    return this.#ready.length >= this.#limit || first.receivedAtMs <= dueMs ? this.#ready.splice(0, this.#limit) : undefined
+    return this.#ready.length >= this.#limit || first.receivedAtMs <= dueMs
+      ? this.#ready.splice(0, this.#limit)
+      : undefined
   }
 
   report(leases: readonly Lease[], nowMs: number): void {
@@ -117,7 +119,12 @@ export class QueueMode implements Mode {
 
   #receive(frame: RecordsFrame, nowMs: number): void {
     const { delivery: token = '', leaseMs = 0 } = frame
-    const delivery = this.#deliveries.get(token) ?? { token, unsettled: new Set(), leaseMs, extendedAtMs: nowMs }
+    const delivery = this.#deliveries.get(token) ?? {
+      token,
+      unsettled: new Set(),
+      leaseMs,
+      extendedAtMs: nowMs,
+    }
     for (const lease of Lease.allOf(frame, nowMs)) {
       const earlier = this.#held.get(lease.id)
       // A lease that expired while this process was blocked can come back to it. The work must not run twice.
@@ -128,7 +135,8 @@ export class QueueMode implements Mode {
       }
       this.#attach(lease, delivery)
       if (lease.attempt > 1 && this.#withdrawDone(lease)) this.#settle([lease], DONE, nowMs)
-      else if (earlier !== undefined && earlier.outcome === undefined) this.#settle([lease], { type: 'released', delayMs: undefined }, nowMs)
+      else if (earlier !== undefined && earlier.outcome === undefined)
+        this.#settle([lease], { type: 'released', delayMs: undefined }, nowMs)
       else {
         this.#held.set(lease.id, lease)
         this.#ready.push(lease)
@@ -139,7 +147,9 @@ export class QueueMode implements Mode {
   /** Returns whether an earlier attempt at this record is done, and its ack was on its way. That ack will be refused. */
   #withdrawDone({ id, source }: Lease): boolean {
     for (const request of this.#unconfirmed.values()) {
-      const done = request.leases.find((each) => each.id === id && each.source === source && each.outcome === DONE)
+      const done = request.leases.find(
+        (each) => each.id === id && each.source === source && each.outcome === DONE,
+      )
       if (done === undefined) continue
       request.leases = request.leases.filter((each) => each !== done)
       return true

@@ -11,7 +11,10 @@ export class Warnings {
   readonly #group: string
   #stall = { durationMs: 0, atMs: -Infinity }
 
-  constructor(warn: (message: string) => void, { topic, group }: { readonly topic: string; readonly group: string }) {
+  constructor(
+    warn: (message: string) => void,
+    { topic, group }: { readonly topic: string; readonly group: string },
+  ) {
     this.#warn = warn
     this.#topic = topic
     this.#group = group
@@ -22,11 +25,15 @@ export class Warnings {
     const running = leases.filter(({ isRunning }) => isRunning)
     for (const lease of leases) if (lease.outcome === undefined) lease.abort(why)
     if (running.length > 0)
-      this.#warn(`Lost the lease of ${this.#name(running)}: ${why}.${this.#recentStall()} Another worker may repeat the work.`)
+      this.#warn(
+        `Lost the lease of ${this.#name(running)}: ${why}.${this.#recentStall()} Another worker may repeat the work.`,
+      )
   }
 
   late(records: readonly Pick<Lease, 'id'>[], why: string): void {
-    this.#warn(`The ack of ${this.#name(records)} may have come too late: ${why}.${this.#recentStall()} Another worker may repeat the work.`)
+    this.#warn(
+      `The ack of ${this.#name(records)} may have come too late: ${why}.${this.#recentStall()} Another worker may repeat the work.`,
+    )
   }
 
   stalled(running: readonly Lease[], durationMs: number, leaseMs: number): void {
@@ -51,7 +58,9 @@ export class Warnings {
   }
 
   stopped(leases: readonly Lease[], stopTimeoutMs: number): void {
-    this.#warn(`The work on ${this.#name(leases)} did not end within stopTimeoutMs (${seconds(stopTimeoutMs)}). It was aborted and released.`)
+    this.#warn(
+      `The work on ${this.#name(leases)} did not end within stopTimeoutMs (${seconds(stopTimeoutMs)}). It was aborted and released.`,
+    )
   }
 
   unacknowledged(leases: readonly Lease[]): void {
@@ -66,18 +75,25 @@ export class Warnings {
   }
 
   unconfirmed(): void {
-    this.#warn(`No broker confirmed the last acks of group '${this.#group}'. Some records may be delivered again.`)
+    this.#warn(
+      `No broker confirmed the last acks of group '${this.#group}'. Some records may be delivered again.`,
+    )
   }
 
   #name(records: readonly Pick<Lease, 'id'>[]): string {
-    const ids = records.slice(0, NAMED_MAX).map(({ id }) => id).join(', ')
+    const ids = records
+      .slice(0, NAMED_MAX)
+      .map(({ id }) => id)
+      .join(', ')
     const more = records.length > NAMED_MAX ? ` and ${records.length - NAMED_MAX} more` : ''
     return `${records.length === 1 ? 'record' : 'records'} ${ids}${more} of '${this.#topic}'`
   }
 
   #recentStall(): string {
     const { durationMs, atMs } = this.#stall
-    return performance.now() - atMs < STALL_MEMORY_MS ? ` This process was blocked for ${seconds(durationMs)} before that.` : ''
+    return performance.now() - atMs < STALL_MEMORY_MS
+      ? ` This process was blocked for ${seconds(durationMs)} before that.`
+      : ''
   }
 }
 
