@@ -129,7 +129,7 @@ describe('the house', () => {
         (path) =>
           ![
             'src/cli/main.ts',
-            'src/cli/access/admin-options.ts',
+            'src/cli/commands/options.ts',
             'src/cli/commands/serve.ts',
             'src/cli/commands/unsafe-recover.ts',
           ].includes(path),

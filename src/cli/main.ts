@@ -1,16 +1,16 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander'
 import { VERSION } from '../base/version.ts'
-import { restartAsBrokerProcess } from './broker-process.ts'
-import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from './exit-codes.ts'
-import { errorColors, processOutput, type Output } from './output.ts'
-import { ignoreReloadSignals, keepDebuggerClosed, stopWithNpx } from './signals.ts'
+import { restartAsBrokerProcess } from './process/broker-process.ts'
+import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from './process/errors.ts'
+import { errorColors, processOutput, type Output } from './process/output.ts'
+import { ignoreReloadSignals, keepDebuggerClosed, stopWithNpx } from './process/signals.ts'
 
 interface CommandModule {
   addCommand(program: Command, output: Output): void
 }
 
-const lightCommands = () => import('./light-commands.ts')
+const lightCommands = () => import('./commands/light.ts')
 
 /** Commands are loaded on demand to keep the start fast. */
 const COMMANDS: Readonly<
@@ -67,7 +67,7 @@ const COMMANDS: Readonly<
   },
   kubernetes: {
     summary: 'the steps that the Helm chart runs in its pods',
-    load: () => import('./kubernetes/command.ts'),
+    load: () => import('./commands/kubernetes.ts'),
   },
   completion: {
     summary: 'print a shell completion script',

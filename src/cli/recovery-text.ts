@@ -1,5 +1,5 @@
 import type { RecoveredCopyJson, RecoveryJson } from '../services/metadata/port/operation.ts'
-import { table } from './output.ts'
+import { table } from './process/output.ts'
 
 /** Shows what a recovery keeps, so that the operator can decide. `confirm` is the command that carries it out. */
 export function recoveryText(recovery: RecoveryJson, confirm: string): string {

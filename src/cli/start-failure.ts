@@ -1,5 +1,5 @@
 import { IncompatibleVersionError } from '../base/feature-level.ts'
-import { codeOf, CommandError, EXIT } from './exit-codes.ts'
+import { codeOf, CommandError, EXIT } from './process/errors.ts'
 
 /** The system calls that can fail when a broker opens a port. */
 const LISTEN_CALLS = ['listen', 'getaddrinfo']

@@ -1,4 +1,4 @@
-import { callJson } from './http.ts'
+import { callJson } from './client/errors.ts'
 
 export interface StopCheckJson {
   readonly safe: boolean

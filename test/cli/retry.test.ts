@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { NoResponseError, ProblemError } from '../../src/cli/http.ts'
-import { retryFor } from '../../src/cli/retry.ts'
+import { NoResponseError, ProblemError } from '../../src/cli/client/errors.ts'
+import { retryFor } from '../../src/cli/client/patience.ts'
 
 describe('retryFor', () => {
   test('retries after no response or a transient problem', async () => {

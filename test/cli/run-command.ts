@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import type { Output } from '../../src/cli/output.ts'
+import type { Output } from '../../src/cli/process/output.ts'
 
 interface CommandModule {
   addCommand(program: Command, output: Output): void

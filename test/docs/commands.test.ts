@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Command } from 'commander'
-import type { Output } from '../../src/cli/output.ts'
+import type { Output } from '../../src/cli/process/output.ts'
 import { collectOutput } from '../cli/run-command.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
@@ -25,7 +25,7 @@ async function wholeProgram(): Promise<Command> {
   const program = new Command('synod')
   const folder = join(import.meta.dirname, '../../src/cli')
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
-    /(^commands\/.*|\/command)\.js$/.test(name),
+    /(^commands\/.*)\.js$/.test(name),
   )
   for (const file of files) {
     const loaded = (await import(join(folder, file))) as {

@@ -1,8 +1,8 @@
 import { KEY_ID, KEY_PREFIX, KEYS_MAX } from '../../services/access/keys.ts'
 import { ANONYMOUS } from '../../services/access/principal.ts'
 import type { RuleOutcome } from '../../services/access/rule-outcomes.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson, type CallOptions } from '../http.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { callJson, type CallOptions } from '../client/errors.ts'
 
 /** What a key and a caller have in common. */
 export interface RightsJson {

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, Option } from 'commander'
 import { GRANT, GRANT_HINT } from '../../services/access/grants.ts'
 import type { Limits } from '../../services/access/principal.ts'
-import { parseDuration, sizeOf } from '../commands/client-options.ts'
+import { parseDuration, sizeOf } from '../process/arguments.ts'
 
 const LIMIT_NAMES = Object.keys({
   requestsPerSecond: true,

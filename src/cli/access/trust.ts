@@ -1,7 +1,7 @@
 import { checkServerIdentity, rootCertificates, type ConnectionOptions } from 'node:tls'
 import { parseCertificates, pemOf, trustAnchors } from '../../base/listener/trust-anchors.ts'
-import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
-import { readNamedFile, variable } from './credentials.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { readNamedFile, variable } from '../client/credentials.ts'
 
 type Dispatcher = NonNullable<RequestInit['dispatcher']>
 

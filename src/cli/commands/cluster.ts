@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
 import type { RecoveryJson } from '../../services/metadata/port/operation.ts'
-import { withAdminFlags, withAdminOptions } from '../access/admin-options.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { call, callJson, type CallOptions } from '../http.ts'
-import { table, type Output } from '../output.ts'
+import { withAdminFlags, withAdminOptions } from './options.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { call, callJson, type CallOptions } from '../client/errors.ts'
+import { table, type Output } from '../process/output.ts'
 import { recoveryText } from '../recovery-text.ts'
-import { wholeNumber, type ClientOptions } from './client-options.ts'
+import { wholeNumber, type ClientOptions } from '../process/arguments.ts'
 import { waitFor, type OperationJson } from './operation.ts'
 
 export interface BrokerJson {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { loadConfig, type ConfigSource, type LoadedConfig } from '../../broker/config/config.ts'
 import { configFields, valueAt, type ConfigField } from '../../broker/config/schema.ts'
-import { table, type Output } from '../output.ts'
+import { table, type Output } from '../process/output.ts'
 import { asCommandError } from '../start-failure.ts'
 import { addConfigFlags } from './serve.ts'
 

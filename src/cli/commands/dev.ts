@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import type { Command } from 'commander'
-import { useCredential } from '../access/credentials.ts'
+import { useCredential } from '../client/credentials.ts'
 import { prepareAccess, type DevAccess, type DevCluster } from '../dev/admin-key.ts'
 import { lockFolder } from '../dev/folder-lock.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
@@ -10,11 +10,11 @@ import { brokerSpecs, type BrokerOptions } from '../dev/specs.ts'
 import { Supervisor, type BrokerEvent, type RunningProcess } from '../dev/supervisor.ts'
 import { watchCluster } from '../dev/watch.ts'
 import { welcomeText } from '../dev/welcome.ts'
-import { localUrl } from '../http.ts'
-import type { Output } from '../output.ts'
-import { stopRequest } from '../signals.ts'
+import { localUrl } from '../client/errors.ts'
+import type { Output } from '../process/output.ts'
+import { stopRequest } from '../process/signals.ts'
 import { asCommandError } from '../start-failure.ts'
-import { wholeNumber } from './client-options.ts'
+import { wholeNumber } from '../process/arguments.ts'
 
 interface DevOptions extends BrokerOptions {
   readonly brokers?: number

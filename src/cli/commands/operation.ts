@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { InvalidArgumentError, type Command } from 'commander'
-import { withAdminOptions } from '../access/admin-options.ts'
-import { isDowngrade } from '../access/credentials.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson } from '../http.ts'
-import { progressBar } from '../progress-bar.ts'
-import { isTransient } from '../retry.ts'
-import { table, type Output } from '../output.ts'
-import type { ClientOptions } from './client-options.ts'
+import { withAdminOptions } from './options.ts'
+import { isDowngrade } from '../client/credentials.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { callJson } from '../client/errors.ts'
+import { progressBar } from '../process/progress-bar.ts'
+import { isTransient } from '../client/patience.ts'
+import { table, type Output } from '../process/output.ts'
+import type { ClientOptions } from '../process/arguments.ts'
 
 export interface OperationJson {
   readonly id: string

@@ -1,11 +1,11 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { withAdminOptions } from '../access/admin-options.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson } from '../http.ts'
-import type { Output } from '../output.ts'
-import { wholeNumber } from './client-options.ts'
+import { withAdminOptions } from './options.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { callJson } from '../client/errors.ts'
+import type { Output } from '../process/output.ts'
+import { wholeNumber } from '../process/arguments.ts'
 import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
-import { topicPath } from '../topic-api.ts'
+import { topicPath } from '../client/calls.ts'
 
 interface MoveOptions extends WaitOptions {
   readonly leader?: number

@@ -2,14 +2,19 @@ import { randomUUID } from 'node:crypto'
 import { fstatSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Command } from 'commander'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { hasJsonSyntax, JsonFault, memberSources } from '../../base/codec/json-syntax.ts'
-import { BATCH_LIMITS, LineSource } from '../line-source.ts'
-import { countText, type Output } from '../output.ts'
-import { recordProgressBar } from '../progress-bar.ts'
-import { isOutcomeUnknown, retryFor } from '../retry.ts'
-import { retrySecondsOption, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
-import { postBatch, type Receipt } from '../topic-api.ts'
+import { BATCH_LIMITS, LineSource } from '../process/line-source.ts'
+import { countText, type Output } from '../process/output.ts'
+import { recordProgressBar } from '../process/progress-bar.ts'
+import { isOutcomeUnknown, retryFor } from '../client/patience.ts'
+import {
+  retrySecondsOption,
+  wholeNumber,
+  withClientOptions,
+  type ClientOptions,
+} from '../process/arguments.ts'
+import { postBatch, type Receipt } from '../client/calls.ts'
 
 export interface ProduceOptions extends ClientOptions {
   readonly key?: string

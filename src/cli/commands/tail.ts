@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import type { GroupMode } from '../../services/groups/port/settings.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import type { Output } from '../output.ts'
-import { checkSameTopic, parseOffsets, streamRecords } from '../record-stream.ts'
-import { retryFor } from '../retry.ts'
-import { getTopic, resolveOffset, type PartitionJson, type TopicJson } from '../topic-api.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import type { Output } from '../process/output.ts'
+import { checkSameTopic, parseOffsets, streamRecords } from '../client/records.ts'
+import { retryFor } from '../client/patience.ts'
+import { getTopic, resolveOffset, type PartitionJson, type TopicJson } from '../client/calls.ts'
 import { memberOption, modeOption } from '../worker/group-worker.ts'
 import { tailGroup } from '../worker/tail-group.ts'
-import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
-import { recordText } from './record-text.ts'
+import { wholeNumber, withClientOptions, type ClientOptions } from '../process/arguments.ts'
+import { recordText } from '../process/text.ts'
 
 export interface TailOptions extends ClientOptions {
   readonly from?: string

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { call, callJson } from '../http.ts'
-import { bytesText, countText, settingsText, table, type Output } from '../output.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { call, callJson } from '../client/errors.ts'
+import { bytesText, countText, settingsText, table, type Output } from '../process/output.ts'
 import {
   getTopic,
   listTopicNames,
@@ -9,10 +9,10 @@ import {
   topicPath,
   whichCluster,
   type TopicJson,
-} from '../topic-api.ts'
-import { setting, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
-import { addExport } from './topic-export.ts'
-import { addImport } from './topic-import.ts'
+} from '../client/calls.ts'
+import { setting, wholeNumber, withClientOptions, type ClientOptions } from '../process/arguments.ts'
+import { addExport } from '../transfer/export.ts'
+import { addImport } from '../transfer/import.ts'
 
 interface CreateOptions extends ClientOptions {
   readonly partitions?: number

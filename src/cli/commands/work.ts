@@ -1,12 +1,12 @@
 import { InvalidArgumentError, type Command } from 'commander'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { countText, durationText } from '../output.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { countText, durationText } from '../process/output.ts'
 import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
 import { resultLine, type Report } from '../worker/record-results.ts'
 import { WorkerOutput } from '../worker/worker-output.ts'
 import { WorkerStop } from '../worker/worker-stop.ts'
-import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
+import { parseDuration, POSITIONS, wholeNumber, withClientOptions } from '../process/arguments.ts'
 
 interface WorkOptions extends WorkerOptions {
   /** In milliseconds. */

@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { isWellFormedKey } from '../../services/access/keys.ts'
 import { clusterSecretToken } from '../../services/access/tokens.ts'
 import { isLoopback } from '../../base/loopback.ts'
-import { useCredential } from '../access/credentials.ts'
+import { useCredential } from '../client/credentials.ts'
 import { createKey, whoAmI } from '../access/key-api.ts'
-import { isUnauthenticated } from '../http.ts'
-import { retryFor } from '../retry.ts'
+import { isUnauthenticated } from '../client/errors.ts'
+import { retryFor } from '../client/patience.ts'
 
 /** What a user of the dev cluster needs: nothing, the key in `admin.key`, or a key of their own. */
 export type DevAccess = 'open' | 'admin-key' | 'own-key'

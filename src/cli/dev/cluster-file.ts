@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
 
 /** One broker of the cluster that `dev` runs. */
 export interface DevBroker {

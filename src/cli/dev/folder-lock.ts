@@ -4,7 +4,7 @@ import { accessSync, constants, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 
 export interface FolderLock {
   release(): Promise<void>

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
-import { codeOf } from '../exit-codes.ts'
+import { codeOf } from '../process/errors.ts'
 
 /**
  * Stay below the ephemeral port range. While a broker is down, an outgoing connection could take its port. A peer that

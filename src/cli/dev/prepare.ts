@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import {
   newClusterSecret,
   readClusterFile,

@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, renameSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 /** How one broker's process is started. */
 export interface BrokerSpec {

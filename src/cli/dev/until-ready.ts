@@ -1,6 +1,6 @@
 import { majority } from '../../base/majority.ts'
 import { probeReadiness } from '../doctor/probe.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 interface Started {
   readonly id: string

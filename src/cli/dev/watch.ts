@@ -1,5 +1,5 @@
 import { readCluster, type ClusterJson } from '../commands/cluster.ts'
-import { isUnauthenticated } from '../http.ts'
+import { isUnauthenticated } from '../client/errors.ts'
 
 /** Describes each difference between two views of the cluster. */
 export function changesBetween(before: ClusterJson, after: ClusterJson): string[] {

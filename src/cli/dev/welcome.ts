@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { countText, outColors } from '../output.ts'
+import { countText, outColors } from '../process/output.ts'
 import { adminKeyPath, type DevAccess } from './admin-key.ts'
 import type { RunningProcess } from './supervisor.ts'
 

@@ -1,8 +1,8 @@
-import { CommandError } from '../exit-codes.ts'
+import { CommandError } from '../process/errors.ts'
 import type { GroupListJson } from '../group/group-api.ts'
-import { stateText } from '../group/group-text.ts'
-import { callJson } from '../http.ts'
-import { countText } from '../output.ts'
+import { stateText } from '../commands/group/text.ts'
+import { callJson } from '../client/errors.ts'
+import { countText } from '../process/output.ts'
 import { ok, warning, type Finding } from './finding.ts'
 
 const NAMED_MAX = 10

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { access, constants, open, rm, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isPortFree } from '../dev/ports.ts'
-import { messageOf } from '../exit-codes.ts'
-import { bytesText } from '../output.ts'
+import { messageOf } from '../process/errors.ts'
+import { bytesText } from '../process/output.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
 const NODE_MIN = { major: 20, minor: 19 }

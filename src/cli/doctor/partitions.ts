@@ -1,6 +1,6 @@
 import type { ConditionName } from '../../base/observability/health.ts'
 import { inSyncNeeded } from '../../base/majority.ts'
-import type { PartitionJson } from '../topic-api.ts'
+import type { PartitionJson } from '../client/calls.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, reported, warning, type Finding } from './finding.ts'
 import type { BrokerHealth } from './views.ts'

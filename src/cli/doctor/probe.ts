@@ -1,8 +1,8 @@
-import { isDowngrade } from '../access/credentials.ts'
+import { isDowngrade } from '../client/credentials.ts'
 import { fetchTrust, handshakeError } from '../access/trust.ts'
 import { readCluster } from '../commands/cluster.ts'
-import { addressOf, callJson, fetchFromBroker, ProblemError } from '../http.ts'
-import { getTopic, listTopicNames } from '../topic-api.ts'
+import { addressOf, callJson, fetchFromBroker, ProblemError } from '../client/errors.ts'
+import { getTopic, listTopicNames } from '../client/calls.ts'
 import type { BrokerHealth, BrokerView, ClusterView, Readiness } from './views.ts'
 import type { PartitionView } from './partitions.ts'
 

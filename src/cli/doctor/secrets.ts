@@ -1,6 +1,6 @@
 import { EXPIRY_WARNING_MS, loadCertificates, type TlsFiles } from '../../base/listener/certificates.ts'
-import { messageOf } from '../exit-codes.ts'
-import { durationText } from '../output.ts'
+import { messageOf } from '../process/errors.ts'
+import { durationText } from '../process/output.ts'
 import type { Report } from './views.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 

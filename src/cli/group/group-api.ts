@@ -5,10 +5,10 @@ import type {
   GroupTotals,
 } from '../../services/groups/port/status.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../base/topic.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { call, NoResponseError } from '../http.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { call, NoResponseError } from '../client/errors.ts'
 import { itemSources, memberSources } from '../../base/codec/json-syntax.ts'
-import { topicPath } from '../topic-api.ts'
+import { topicPath } from '../client/calls.ts'
 
 export interface GroupName {
   readonly topic: string

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 
 const ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount'
 const TIMEOUT_MS = 10_000

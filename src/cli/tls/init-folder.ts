@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { CommandError, EXIT, messageOf } from '../process/errors.ts'
 import { Authority, type KeyPair } from './authority.ts'
 import { viewOf } from './describe.ts'
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 
 /** The records of one partition that are not exported yet. */
 export interface ExportRange {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
-import { CommandError, EXIT } from '../exit-codes.ts'
-import { LineSource } from '../line-source.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
+import { LineSource } from '../process/line-source.ts'
 import { recordOfLine, type ImportedRecord, type Placement } from './record-line.ts'
 
 /** The size of a regular file. Undefined for a pipe such as `<(zcat …)`, which can be read only once. */

@@ -1,6 +1,6 @@
 import { hashPartition, type Partitioner } from '../../services/log/port/partitioner.ts'
 import { isFieldGiven } from '../../services/log/port/record.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT } from '../process/errors.ts'
 import { memberSources } from '../../base/codec/json-syntax.ts'
 
 /** One line of an export, prepared for sending. */

@@ -1,7 +1,7 @@
-import { callJson, ProblemError } from '../http.ts'
-import type { Output } from '../output.ts'
-import { retryFor } from '../retry.ts'
-import { postBatch, topicPath, type Receipt } from '../topic-api.ts'
+import { callJson, ProblemError } from '../client/errors.ts'
+import type { Output } from '../process/output.ts'
+import { retryFor } from '../client/patience.ts'
+import { postBatch, topicPath, type Receipt } from '../client/calls.ts'
 import type { Chunk } from './chunks.ts'
 import type { ImportedRecord, SingleRecord } from './record-line.ts'
 

@@ -9,7 +9,7 @@ import {
   statSync,
 } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
 import type { Ending } from './command-process.ts'
 
 const SHELL_COMPLAINT = /: ([^\s:]+): (?:(?:command )?not found|Permission denied|No such file or directory)$/

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
-import { parseDuration } from '../commands/client-options.ts'
-import { EXIT } from '../exit-codes.ts'
-import { durationText, printable } from '../output.ts'
+import { parseDuration } from '../process/arguments.ts'
+import { EXIT } from '../process/errors.ts'
+import { durationText, printable } from '../process/output.ts'
 import type { Ending } from './command-process.ts'
 
 export interface Result {

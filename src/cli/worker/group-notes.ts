@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { SynodClient } from '../../../clients/typescript/src/client.ts'
 import { groupPath, type GroupName, type GroupStatusJson } from '../group/group-api.ts'
-import { pausedText } from '../group/group-text.ts'
-import { countText, durationText } from '../output.ts'
+import { pausedText } from '../commands/group/text.ts'
+import { countText, durationText } from '../process/output.ts'
 import type { WorkerOutput } from './worker-output.ts'
 
 /** A normal handover ends before the first check. */

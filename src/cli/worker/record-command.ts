@@ -1,7 +1,7 @@
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { GroupBatch, GroupRecord } from '../../../clients/typescript/src/client.ts'
-import { codeOf, CommandError, EXIT } from '../exit-codes.ts'
+import { codeOf, CommandError, EXIT } from '../process/errors.ts'
 import { innerProblem, setupProblem, startProblem } from './command-check.ts'
 import { batchInput, idOf, inheritedVariables, recordInput } from './command-input.ts'
 import { exitResult, type Result } from './command-outcome.ts'

@@ -1,6 +1,6 @@
 import { escapeLineSeparators } from '../../base/json-line.ts'
-import { recordText } from '../commands/record-text.ts'
-import { codeOf } from '../exit-codes.ts'
+import { recordText } from '../process/text.ts'
+import { codeOf } from '../process/errors.ts'
 import { recordLine } from './command-input.ts'
 import { runWorker, type WorkerOptions } from './group-worker.ts'
 import { WorkerOutput } from './worker-output.ts'

@@ -1,7 +1,7 @@
 import { fstatSync, writeFileSync } from 'node:fs'
 import type { GroupConfig } from '../../services/groups/port/settings.ts'
-import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
-import { durationText } from '../output.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../process/errors.ts'
+import { durationText } from '../process/output.ts'
 import type { WorkerStop } from './worker-stop.ts'
 
 const TICK_MS = 100

@@ -1,5 +1,5 @@
-import { EXIT, type CommandError } from '../exit-codes.ts'
-import { STOP_SIGNALS, stopRequest } from '../signals.ts'
+import { EXIT, type CommandError } from '../process/errors.ts'
+import { STOP_SIGNALS, stopRequest } from '../process/signals.ts'
 
 /** The end of a worker: on a signal, or because it has trouble of its own, for which no record may be blamed. */
 export class WorkerStop {

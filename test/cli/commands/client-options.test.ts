@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Command } from 'commander'
-import { withClientOptions, type ClientOptions } from '../../../src/cli/commands/client-options.ts'
+import { withClientOptions, type ClientOptions } from '../../../src/cli/process/arguments.ts'
 
 test('a URL without a scheme uses TLS, unless it names this machine', () => {
   const urlOf = (text: string) =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { describe, test } from 'node:test'
 import { SHELLS } from '../../../src/cli/completion/scripts.ts'
-import { EXIT } from '../../../src/cli/exit-codes.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { runSynod } from '../run-synod.ts'
 
 /** The words in the first column of a section of the help, which commander itself writes. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { EXIT } from '../../../src/cli/exit-codes.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runSynod } from '../run-synod.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import * as command from '../../../src/cli/commands/group.ts'
+import * as command from '../../../src/cli/commands/group/group.ts'
 import { checkGroups } from '../../../src/cli/doctor/groups.ts'
 import { PARKING_QUEUE, QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import * as command from '../../../src/cli/commands/group.ts'
+import * as command from '../../../src/cli/commands/group/group.ts'
 import * as topicCommand from '../../../src/cli/commands/topic.ts'
 import { PARKING_QUEUE, startGroupBroker } from '../../api/http/groups/group-broker.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as operation from '../../../src/cli/commands/operation.ts'
-import { EXIT } from '../../../src/cli/exit-codes.ts'
+import { EXIT } from '../../../src/cli/process/errors.ts'
 import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 

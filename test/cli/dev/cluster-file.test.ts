@@ -9,7 +9,7 @@ import {
   writeClusterFile,
   type DevClusterFile,
 } from '../../../src/cli/dev/cluster-file.ts'
-import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
 import { errorOf } from '../../support/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 

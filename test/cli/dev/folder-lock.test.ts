@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { lockFolder } from '../../../src/cli/dev/folder-lock.ts'
-import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { CommandError, EXIT } from '../../../src/cli/process/errors.ts'
 import { errorOf } from '../../support/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { CommandError } from '../../../src/cli/exit-codes.ts'
+import { CommandError } from '../../../src/cli/process/errors.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
 const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false, keylessCount: 0 } as const

@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { parse, stringify } from 'yaml'
-import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
-import { readNamedFile } from '../../access/credentials.ts'
+import { withAdminOptions, type AdminOptions } from '../options.ts'
+import { readNamedFile } from '../../client/credentials.ts'
 import { hasNoOtherCredentials } from '../../access/key-api.ts'
-import { behindText, relativeText, warningText } from '../../access/key-text.ts'
-import { CommandError, EXIT, messageOf } from '../../exit-codes.ts'
-import { call, callJson } from '../../http.ts'
-import { outColors, printable, table, type Output } from '../../output.ts'
+import { behindText, relativeText, warningText } from './text.ts'
+import { CommandError, EXIT, messageOf } from '../../process/errors.ts'
+import { call, callJson } from '../../client/errors.ts'
+import { outColors, printable, table, type Output } from '../../process/output.ts'
 
 interface IssuerJson {
   readonly name: string

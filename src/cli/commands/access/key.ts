@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
+import { withAdminOptions, type AdminOptions } from '../options.ts'
 import {
   createKey,
   findKey,
@@ -10,17 +10,10 @@ import {
   type KeyJson,
 } from '../../access/key-api.ts'
 import { expiry, grantOption, GRANTS_HELP, limitOption, type LimitChanges } from '../../access/key-options.ts'
-import {
-  behindText,
-  fieldsText,
-  keyFields,
-  keysTable,
-  rightsFields,
-  warningText,
-} from '../../access/key-text.ts'
-import { CommandError, EXIT } from '../../exit-codes.ts'
-import { call, callJson } from '../../http.ts'
-import { errorColors, outColors, type Output } from '../../output.ts'
+import { behindText, fieldsText, keyFields, keysTable, rightsFields, warningText } from './text.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { call, callJson } from '../../client/errors.ts'
+import { errorColors, outColors, type Output } from '../../process/output.ts'
 
 interface KeyOptions extends AdminOptions {
   readonly grant?: readonly string[]

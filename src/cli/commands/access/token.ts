@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
 import { durationMs, grantOption } from '../../access/key-options.ts'
-import { timeText } from '../../access/key-text.ts'
-import { callJson } from '../../http.ts'
-import { outColors, type Output } from '../../output.ts'
-import { withClientOptions, type ClientOptions } from '../client-options.ts'
+import { timeText } from './text.ts'
+import { callJson } from '../../client/errors.ts'
+import { outColors, type Output } from '../../process/output.ts'
+import { withClientOptions, type ClientOptions } from '../../process/arguments.ts'
 
 interface TokenOptions extends ClientOptions {
   readonly grant?: readonly string[]

@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
 import { ANONYMOUS, CLUSTER_SECRET } from '../../../services/access/principal.ts'
-import { withAdminOptions, type AdminOptions } from '../../access/admin-options.ts'
+import { withAdminOptions, type AdminOptions } from '../options.ts'
 import { whoAmI, type CallerJson } from '../../access/key-api.ts'
-import { fieldsText, limitsText, rightsFields } from '../../access/key-text.ts'
-import { outColors, printable, type Output } from '../../output.ts'
+import { fieldsText, limitsText, rightsFields } from './text.ts'
+import { outColors, printable, type Output } from '../../process/output.ts'
 
 export function addCommand(program: Command, output: Output): void {
   withAdminOptions(

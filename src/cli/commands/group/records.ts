@@ -1,0 +1,156 @@
+// The commands that list the running, waiting and parked records of a group, and act on them.
+import { Option } from 'commander'
+import {
+  RECORD_ACTIONS,
+  type ErrorCount,
+  type RecordAction,
+  type RecordState,
+} from '../../../services/groups/port/status.ts'
+import { recordText } from '../../process/text.ts'
+import { CommandError, EXIT } from '../../process/errors.ts'
+import { callJson } from '../../client/errors.ts'
+import { countText, durationText, outColors, table } from '../../process/output.ts'
+import { groupPath, listItems, type RecordJson } from '../../group/group-api.ts'
+import { numberText, reasonText } from './text.ts'
+import { print, title, type AddSubcommand, type Run } from './subcommands.ts'
+
+/** People say "running", and the API says "leased". */
+const STATES = { running: 'leased', leased: 'leased', waiting: 'waiting', parked: 'parked' } as const
+const WORDS = { leased: 'running', waiting: 'waiting', parked: 'parked' } as const
+
+const ACTIONS = {
+  retry: { help: 'make waiting records due now', done: 'Retrying' },
+  park: { help: 'set waiting or running records aside, so that others can pass', done: 'Parked' },
+  replay: { help: 'deliver parked records again, starting at attempt 1', done: 'Replayed' },
+  dismiss: { help: 'treat parked records as done', done: 'Dismissed' },
+} as const
+
+interface Selection {
+  readonly state?: keyof typeof STATES | undefined
+  readonly error?: string | undefined
+  readonly all?: boolean | undefined
+}
+
+export function addRecordCommands(add: AddSubcommand): void {
+  const state = (help: string, words = Object.keys(STATES)) =>
+    new Option('--state <state>', help).choices(words)
+  const error = () => new Option('--error <text>', 'only records with this error; ids and numbers may differ')
+  add('records', 'list the running, waiting and parked records', list)
+    .addOption(state('only records in this state'))
+    .addOption(error())
+  add('errors', 'count the waiting and parked records by their last error', errors)
+  add('parked', 'list the parked records', (run: Run<Selection>) =>
+    list({ ...run, state: 'parked' }),
+  ).addOption(error())
+  for (const action of Object.keys(ACTIONS) as RecordAction[]) {
+    const command = add(action, ACTIONS[action].help, (run: Run<Selection>, ids: string[]) =>
+      act(run, action, ids),
+    )
+      .argument('[records...]', 'each as PARTITION@OFFSET, such as 0@17')
+      .addOption(error())
+      .option('--all', `all ${RECORD_ACTIONS[action][0]} records`)
+    if (action === 'park')
+      command.addOption(state('for --all and --error (default: waiting)', ['waiting', 'running', 'leased']))
+  }
+}
+
+/** Prints records as they arrive, like `synod tail`, because together they may not fit into memory. */
+async function list(run: Run<Selection>): Promise<void> {
+  const { url, json, output, error } = run
+  const counts: string[] = []
+  for (const state of run.state === undefined ? (Object.keys(WORDS) as RecordState[]) : [STATES[run.state]]) {
+    let count = 0
+    for await (const item of listItems(url, groupPath(run, 'records'), { state, ...(error && { error }) })) {
+      count++
+      output.line(json === true ? `{"state":"${state}",${item.slice(1)}` : itemText(item, state))
+      await output.drained()
+    }
+    counts.push(countText(count, `${WORDS[state]} record`))
+  }
+  const all = new Intl.ListFormat('en-GB').format(counts)
+  if (json !== true) output.note(`The ${title(run)} has ${all}${error ? ' with this error' : ''}.`)
+}
+
+function itemText(item: string, state: RecordState): string {
+  const record = JSON.parse(item) as RecordJson
+  const { partition, offset, trimmed, hidden, reason } = record
+  const missing = trimmed ? 'trimmed' : hidden && 'you may not read it'
+  const content = missing ? `${partition}@${offset} (${missing})` : recordText(item)
+  const why =
+    reason === undefined ? '' : `${state === 'leased' ? '; it last failed with' : ''}: ${reasonText(reason)}`
+  return `${content}\n${outColors.dim(`  ${progressText(record, state)}${why}`)}`
+}
+
+function progressText(
+  { attempts, holder, leasedAt, nextAttemptAt, parkedAt }: RecordJson,
+  state: RecordState,
+): string {
+  const after = attempts === 0 ? '' : ` after ${countText(attempts, 'attempt')}`
+  if (state === 'parked') return `parked ${parkedAt}${after}`
+  if (state === 'leased') {
+    const time =
+      leasedAt === undefined ? '' : ` for ${durationText(Math.max(0, Date.now() - Date.parse(leasedAt)))}`
+    return `running${time}${holder === undefined ? '' : ` at ${holder}`}, attempt ${attempts}`
+  }
+  if (nextAttemptAt === undefined) return 'waiting for an earlier record with its key'
+  const inMs = Date.parse(nextAttemptAt) - Date.now()
+  return `waiting, due ${inMs > 0 ? `in ${durationText(inMs)}` : 'now'}${after && `,${after}`}`
+}
+
+async function errors(run: Run): Promise<void> {
+  const load = (state: RecordState) =>
+    callJson<{ items: ErrorCount[]; total: number }>(run.url, `${groupPath(run, 'errors')}?state=${state}`)
+  const found = { waiting: await load('waiting'), parked: await load('parked') }
+  const rows = Object.entries(found).flatMap(([state, { items, total }]) => {
+    const rest = items.reduce((left, { count }) => left - count, total)
+    return [
+      ...items.map(({ count, error, reason = error, varies }) => [
+        state,
+        numberText(count),
+        reasonText(varies ? error : reason),
+      ]),
+      ...(rest > 0 ? [[state, numberText(rest), '(rarer errors)']] : []),
+    ]
+  })
+  const text = table(['state', 'records', 'error'], rows)
+  print(run, found, rows.length === 0 ? `No record of ${title(run)} is waiting or parked.` : text)
+  if (rows.length > 0 && run.json !== true)
+    run.output.note(
+      `To see the records of one error: synod group records ${run.topic} ${run.name} --error 'TEXT'`,
+    )
+}
+
+async function act(run: Run<Selection>, action: RecordAction, records: readonly string[]): Promise<void> {
+  const { error, all = false } = run
+  const hint = `To see the records: synod group records ${run.topic} ${run.name}`
+  const invalid = records.find((record) => !/^\d+@\d+$/.test(record))
+  if (invalid !== undefined)
+    throw new CommandError(
+      EXIT.usage,
+      `'${invalid}' does not name a record. Write PARTITION@OFFSET, such as 0@17.`,
+      { hint },
+    )
+  if ([records.length > 0, error !== undefined, all].filter(Boolean).length !== 1)
+    throw new CommandError(
+      EXIT.usage,
+      `Say what to ${action}: either records such as 0@17, or --error TEXT, or --all.`,
+      { hint },
+    )
+  const state = run.state === undefined ? RECORD_ACTIONS[action][0] : STATES[run.state]
+  const json = records.length > 0 ? { action, records } : { action, state, error }
+  const result = await callJson<{ changed: number }>(run.url, groupPath(run, 'records'), {
+    method: 'POST',
+    json,
+  })
+  const states = RECORD_ACTIONS[action].map((each) => WORDS[each]).join(' or ')
+  if (result.changed === 0 && !all) {
+    const why =
+      error === undefined
+        ? `${records.join(', ')} ${records.length === 1 ? 'is' : 'are'} not ${states}`
+        : `no ${WORDS[state]} record has this error`
+    throw new CommandError(EXIT.refused, `Nothing was changed: ${why}.`, { hint })
+  }
+  print(run, result, `${ACTIONS[action].done} ${countText(result.changed, 'record')}.`)
+  const missed = new Set(records).size - result.changed
+  if (missed > 0) run.output.note(`${countText(missed, 'record was', 'records were')} not ${states}.`)
+}

@@ -1,0 +1,146 @@
+import { GROUP_STATE_NAMES, GROUP_STATES } from '../../../services/groups/port/status.ts'
+import { countText, durationText, outColors, printable, settingsText, table } from '../../process/output.ts'
+import type {
+  GroupInfoJson,
+  GroupName,
+  GroupStatusJson,
+  GroupSummaryJson,
+  SeekJson,
+} from '../../group/group-api.ts'
+
+const COLORS = { ok: (text: string) => text, warning: outColors.yellow, problem: outColors.red }
+
+/** Sorts by state here, because a group could move between the pages of a list that the broker sorts so. */
+export function listText(groups: readonly GroupSummaryJson[]): string {
+  const rank = ({ verdict }: GroupSummaryJson) => GROUP_STATE_NAMES.indexOf(verdict.state)
+  const rows = groups
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map((group) => [
+      group.topic,
+      group.name,
+      group.mode,
+      stateText(group).toLowerCase(),
+      group.mode === 'queue' ? '-' : numberText(group.members),
+      group.unknownPartitions > 0 ? '?' : numberText(group.lag),
+      group.lagMs === 0 ? '-' : durationText(group.lagMs),
+      ...[group.leased, group.waiting, group.parked].map(numberText),
+      `${durationText(Math.max(0, Date.now() - Date.parse(group.usedAt)))} ago`,
+    ])
+  return table(
+    [
+      'topic',
+      'group',
+      'mode',
+      'state',
+      'members',
+      'lag',
+      'oldest',
+      'running',
+      'waiting',
+      'parked',
+      'last used',
+    ],
+    rows,
+  )
+}
+
+/** A newer broker may name a state that this version does not know. */
+export function stateText({ verdict: { state } }: Pick<GroupSummaryJson, 'verdict'>): string {
+  return GROUP_STATES[state]?.title ?? state
+}
+
+export function statusText(group: GroupStatusJson, deadLetters = ''): string {
+  const members = group.members.map(({ member, partitions, leased, heardMs }) => [
+    member,
+    partitions.length === 0 ? 'none (standby)' : partitions.join(','),
+    numberText(leased),
+    `${durationText(heardMs)} ago`,
+  ])
+  const sections = [
+    `${outColors.bold(group.name)}  topic ${group.topic}  ${group.mode}  ${lagText(group)}\n${configText(group)}`,
+    [...stateLines(group)].join('\n'),
+    deadLetters,
+    partitionTable(group),
+    members.length === 0 ? '' : table(['member', 'partitions', 'leased', 'last heard'], members),
+  ]
+  return sections.filter((section) => section !== '').join('\n\n')
+}
+
+/** `order` applies only to queues. */
+export function configText({ mode, config }: GroupInfoJson): string {
+  const { order: _, ...others } = config
+  return settingsText(mode === 'queue' ? config : others)
+}
+
+export function pausedText({ topic, name }: GroupName): string {
+  return `The group is paused. To continue: synod group resume ${topic} ${name}`
+}
+
+function lagText({ lag, lagMs, partitions }: GroupStatusJson): string {
+  if (partitions.some((each) => each.lag === undefined)) return 'lag unknown: some partitions do not respond'
+  return lag === 0 ? 'no lag' : `${countText(lag, 'record')} and ${durationText(lagMs)} behind`
+}
+
+function partitionTable({ mode, partitions }: GroupStatusJson): string {
+  const rows = partitions.map((each) => {
+    const handover =
+      each.releaseInMs === undefined ? '' : ` (hands over within ${durationText(each.releaseInMs)})`
+    return [
+      ...[each.partition, each.nextOffset, each.highWatermark ?? '?'].map(String),
+      ...[each.lag, each.leased, each.parked].map(numberText),
+      mode === 'queue' ? numberText(each.waiting) : `${each.owner ?? '-'}${handover}`,
+    ]
+  })
+  const last = mode === 'queue' ? 'waiting' : 'owner'
+  return table(['partition', 'next offset', 'high watermark', 'lag', 'leased', 'parked', last], rows)
+}
+
+/** The verdict, the records behind it, and the commands that help. */
+function* stateLines(group: GroupStatusJson): Generator<string> {
+  const { topic, name, verdict, longestRunning, paused, waiting, parked, partitions } = group
+  yield `${COLORS[verdict.level](outColors.bold(`${stateText(group)}.`))} ${verdict.message}`
+  if (longestRunning !== undefined) {
+    const { record, runningMs, holder } = longestRunning
+    yield `Running longest: record ${record}, for ${durationText(runningMs)}${holder === undefined ? '' : ` at ${holder}`}.`
+  }
+  if (paused) yield `To continue: synod group resume ${topic} ${name}`
+  for (const { partition, nextOffset, stuck } of partitions) {
+    if (stuck === undefined) continue
+    const why = stuck.reason === undefined ? '' : `: ${reasonText(stuck.reason)}`
+    yield `Partition ${partition} is stuck at offset ${nextOffset} after ${countText(stuck.attempts, 'attempt')}${why}`
+    yield `  To set the record aside: synod group park ${topic} ${name} ${partition}@${nextOffset}`
+  }
+  if (waiting + parked > 0) yield `To see why records wait or are parked: synod group errors ${topic} ${name}`
+}
+
+/** A reason comes from a worker, so it must not reach the terminal as it is. */
+export function reasonText(reason: string): string {
+  return printable(reason).replaceAll(/[\n\t]/g, ' ')
+}
+
+export function seekText(
+  { positions, withinMs }: SeekJson,
+  { partitions }: GroupStatusJson,
+  isDryRun: boolean,
+): string {
+  const rows = positions.map(({ partition, before, after, records }) => [
+    ...[partition, before, after].map(String),
+    seekEffect(records, partitions[partition]),
+  ])
+  const moved =
+    withinMs === 0
+      ? 'Moved the group.'
+      : `The group moves within ${durationText(withinMs)}, when its running leases have ended.`
+  const result = isDryRun ? 'This was a dry run. Nothing has changed.' : moved
+  return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
+}
+
+function seekEffect(records: number, { waiting } = { waiting: 0 }): string {
+  if (records === 0) return 'same position'
+  if (records < 0) return `repeats ${countText(-records, 'record')}`
+  return `skips ${countText(records, 'record')}${waiting === 0 ? '' : ` and ${countText(waiting, 'waiting record')}`}`
+}
+
+export function numberText(count: number | undefined): string {
+  return count?.toLocaleString('en') ?? '?'
+}

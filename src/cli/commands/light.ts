@@ -1,0 +1,13 @@
+// These commands need no large library, so they load together. Loading each one separately would add 25 files to the package.
+export * as broker from './broker.ts'
+export * as cluster from './cluster.ts'
+export * as completion from './completion.ts'
+export * as group from './group/group.ts'
+export * as key from './access/key.ts'
+export * as operation from './operation.ts'
+export * as partition from './partition.ts'
+export * as produce from './produce.ts'
+export * as tls from './tls.ts'
+export * as token from './access/token.ts'
+export * as topic from './topic.ts'
+export * as whoami from './access/whoami.ts'

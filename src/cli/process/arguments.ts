@@ -1,0 +1,82 @@
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { isLoopbackUrl } from '../../base/loopback.ts'
+import { DEFAULT_URL } from '../client/errors.ts'
+
+/** Where a consumer group can start. */
+export const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
+
+/** Options of every command that calls a cluster. */
+export interface ClientOptions {
+  readonly url: string
+  readonly json?: boolean
+}
+
+export function withClientOptions(command: Command): Command {
+  return command
+    .addOption(
+      new Option('--url <url>', 'any broker of the cluster')
+        .env('SYNOD_URL')
+        .default(DEFAULT_URL)
+        .argParser(brokerUrl),
+    )
+    .option('--json', 'print JSON')
+}
+
+/** The scheme is optional. For another machine it is https, so that leaving it out cannot reveal the key. */
+function brokerUrl(text: string): string {
+  const url = text.includes('://') ? text : `${isLoopbackUrl(`http://${text}`) ? 'http' : 'https'}://${text}`
+  if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
+    throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
+  // `fetch` rejects credentials with an error that would look like an unreachable broker.
+  if (new URL(url).username !== '' || new URL(url).password !== '')
+    throw new InvalidArgumentError('A user and password in the URL are not supported.')
+  return url
+}
+
+export function wholeNumber(text: string): number {
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError(`'${text}' is not a whole number.`)
+  return Number(text)
+}
+
+export function retrySecondsOption(): Option {
+  return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
+    .argParser(wholeNumber)
+    .default(30)
+}
+
+const UNITS_BYTES: Readonly<Record<string, number>> = {
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  TiB: 2 ** 40,
+}
+
+/** '2KiB' -> 2_048. Undefined unless the text is a positive integer with an optional unit. */
+export function sizeOf(text: string): number | undefined {
+  const [, count, unit = ''] = /^([1-9]\d{0,14})([KMGT]iB)?$/.exec(text) ?? []
+  return count === undefined ? undefined : Number(count) * (UNITS_BYTES[unit] ?? 1)
+}
+
+const UNITS_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/** '15m' -> 900_000. A number without a unit counts seconds, as it does for sleep(1). */
+export function parseDuration(text: string): number | undefined {
+  const [, count, unit = 's'] = /^(\d{1,9})(ms|[smhd])?$/.exec(text) ?? []
+  return count === undefined ? undefined : Number(count) * UNITS_MS[unit]!
+}
+
+/** Parses `name=value`. Integers, sizes such as 20MiB, booleans and null are converted; any other value is a string. */
+export function setting(
+  text: string,
+  before: Readonly<Record<string, unknown>> = {},
+): Record<string, unknown> {
+  const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
+  if (name === undefined || value === undefined)
+    throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
+  return {
+    ...before,
+    [name]: /^(true|false|null|-?\d+)$/.test(value)
+      ? (JSON.parse(value) as unknown)
+      : (sizeOf(value) ?? value),
+  }
+}
