@@ -68,7 +68,7 @@ const brokerBuild = build({
 async function renderManual() {
   const outfile = 'dist/render-manual.mjs'
   await build({
-    entryPoints: ['packaging/manual/render.ts'],
+    entryPoints: ['console/docs/render/markdown.ts'],
     outfile,
     bundle: true,
     format: 'esm',

@@ -1,7 +1,7 @@
 import { patternsOf, type Grant } from '../../src/services/access/grants.ts'
 import { ANONYMOUS } from '../../src/services/access/principal.ts'
 import type { AuditEvent } from '../../src/services/access/audit/events.ts'
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import { curlOf } from '../snippets/curl.ts'
 import type { Schemas } from '../api/types.ts'
 import { brokersText, countText, plural, upperFirst } from '../ui/format.ts'
 

@@ -1,5 +1,5 @@
-import type { Call } from '../../src/api/http/snippets/call.ts'
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import type { Call } from '../snippets/call.ts'
+import { curlOf } from '../snippets/curl.ts'
 import { isLoggedIn } from './caller.ts'
 import { currentBroker } from './connection.ts'
 

@@ -1,5 +1,5 @@
-import type { Call } from '../../src/api/http/snippets/call.ts'
-import type { ApiParameter, Operation } from '../../src/api/http/snippets/openapi.ts'
+import type { Call } from '../snippets/call.ts'
+import type { ApiParameter, Operation } from './openapi.ts'
 import { Field } from '../ui/controls.tsx'
 
 const PLACES = { path: 'params', query: 'query', header: 'headers' } as const

@@ -1,4 +1,4 @@
-import { given, urlOf, type Call } from '../../src/api/http/snippets/call.ts'
+import { given, urlOf, type Call } from '../snippets/call.ts'
 
 /** A response keeps its start, and a stream its end. */
 const SHOWN_MAX = 64_000

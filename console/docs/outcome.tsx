@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { highlight } from '../../src/api/http/snippets/highlight.ts'
+import { highlight } from '../snippets/highlight.ts'
 import type { Progress } from './exchange.ts'
 
 export function Outcome({ isOpen, status, summary, tookMs, headers, body, isCut }: Progress) {

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import { curlOf } from '../snippets/curl.ts'
 import { isLoggedIn, whyRefused } from '../api/caller.ts'
 import { api, send } from '../api/client.ts'
 import type { Cluster } from '../api/cluster-state.ts'

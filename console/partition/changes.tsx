@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import type { Call } from '../../src/api/http/snippets/call.ts'
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import type { Call } from '../snippets/call.ts'
+import { curlOf } from '../snippets/curl.ts'
 import { inSyncNeeded } from '../../src/base/majority.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { api, body } from '../api/client.ts'

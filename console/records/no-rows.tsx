@@ -1,4 +1,4 @@
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import { curlOf } from '../snippets/curl.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { currentBroker } from '../api/connection.ts'
 import { Button, CodeLine } from '../ui/controls.tsx'

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { base64Of } from '../../src/api/http/snippets/call.ts'
-import { curlOf } from '../../src/api/http/snippets/curl.ts'
+import { base64Of } from '../snippets/call.ts'
+import { curlOf } from '../snippets/curl.ts'
 import { isLoggedIn } from '../api/caller.ts'
 import { send } from '../api/client.ts'
 import { currentBroker } from '../api/connection.ts'

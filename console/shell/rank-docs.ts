@@ -1,4 +1,4 @@
-import type { SearchEntry } from '../../src/api/http/docs/site/search-entry.ts'
+import type { SearchEntry } from './search-entry.ts'
 
 const EXCERPT_BEFORE = 30
 const EXCERPT_LENGTH = 110

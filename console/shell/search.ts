@@ -1,4 +1,4 @@
-import type { SearchEntry } from '../../src/api/http/docs/site/search-entry.ts'
+import type { SearchEntry } from './search-entry.ts'
 import { api, body } from '../api/client.ts'
 import { PREFIX } from '../api/prefix.ts'
 import { SERVED } from '../api/served.ts'

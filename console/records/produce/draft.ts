@@ -1,4 +1,4 @@
-import { base64Of, decoded, type Call } from '../../../src/api/http/snippets/call.ts'
+import { base64Of, decoded, type Call } from '../../snippets/call.ts'
 import { revealed } from '../../ui/exact/signs.ts'
 import type { Received } from '../tail/messages.ts'
 import { headersOf } from '../tail/received.ts'

@@ -1,4 +1,4 @@
-import { base64Of } from '../../../src/api/http/snippets/call.ts'
+import { base64Of } from '../../snippets/call.ts'
 import { escapeLineSeparators, onOneLine } from '../../../src/base/json-line.ts'
 import { textOf } from '../values/bytes.ts'
 import { byPath } from '../values/columns.ts'

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import type { Language } from '../../../src/api/http/snippets/languages.ts'
+import type { Language } from '../../../console/snippets/languages.ts'
 
 /** Returns the command that runs the snippet with this index. */
 type Commands = (index: number) => readonly [string, ...string[]]

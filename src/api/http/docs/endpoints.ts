@@ -28,7 +28,7 @@ import { READ_ENDPOINTS } from '../read/endpoints.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
 import { asyncapiDocument } from './asyncapi.ts'
 import { openapiDocument, toYaml } from './document.ts'
-import { pageEndpoints } from './site/pages.ts'
+import { pageEndpoints } from './pages.ts'
 
 // Each document is built on first use.
 let openapi: Record<string, unknown> | undefined

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
 import { rankDocs } from '../../../../console/shell/rank-docs.ts'
-import { operationsOf, type ApiDocument } from '../../../../src/api/http/snippets/openapi.ts'
-import type { SearchEntry } from '../../../../src/api/http/docs/site/search-entry.ts'
+import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
+import type { SearchEntry } from '../../../../console/shell/search-entry.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { codeBlock, html, prose } from '../../../../src/api/http/docs/site/html.ts'
+import { codeBlock, html, prose } from '../../../console/docs/render/html.ts'
 
 describe('html', () => {
   test('escapes values in text and attributes, and never twice', () => {

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 
-import type { SearchEntry } from './search-entry.ts'
+import type { SearchEntry } from '../../shell/search-entry.ts'
 
 /** A Markdown file of the repository, as packaging/manual has rendered it. */
 export interface ManualPage {

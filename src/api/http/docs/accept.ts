@@ -1,4 +1,4 @@
-import { SynodError } from '../../../../base/errors.ts'
+import { SynodError } from '../../../base/errors.ts'
 
 /** Browsers send fewer than ten. Further ones are ignored. */
 const RANGES_MAX = 32

@@ -1,6 +1,6 @@
-import type { Call, Scalar } from './call.ts'
+import type { Call, Scalar } from '../snippets/call.ts'
 import { nameOf, type ApiParameter, type Operation } from './openapi.ts'
-import type { Parameter, Signature } from './signature.ts'
+import type { Parameter, Signature } from '../snippets/signature.ts'
 
 /** Optional parameters that an example needs to show anything, or to show what the operation is for. */
 const QUERIES: Readonly<Record<string, Call['query']>> = {

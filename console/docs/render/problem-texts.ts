@@ -1,4 +1,4 @@
-import type { ErrorCode, ErrorFacts } from '../../../../base/errors.ts'
+import type { ErrorCode, ErrorFacts } from '../../../src/base/errors.ts'
 
 type Example = readonly [curlOptions: string, target: string, detail: string, facts?: ErrorFacts]
 

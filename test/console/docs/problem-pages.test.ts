@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 
-import { ERROR_CODES, ERRORS } from '../../../../src/base/error-codes.ts'
-import { problemSchema } from '../../../../src/api/http/api/schemas.ts'
-import { problemIndex, problemPage } from '../../../../src/api/http/docs/site/problem-pages.ts'
+import { ERROR_CODES, ERRORS } from '../../../src/base/error-codes.ts'
+import { problemSchema } from '../../../src/api/http/api/schemas.ts'
+import { problemIndex, problemPage } from '../../../console/docs/render/problem-pages.ts'
 
 const SECTIONS = ['What happened', 'What to do', 'Is it safe to retry?', 'Example']
 

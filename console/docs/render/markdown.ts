@@ -3,10 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path/posix'
 import { gzipSync } from 'node:zlib'
 import { Marked, type Token, type Tokens } from 'marked'
-import { anchorOf, codeBlock, heading, html, table } from '../../src/api/http/docs/site/html.ts'
-import type { Heading, Manual, ManualPage } from '../../src/api/http/docs/site/manual.ts'
-import type { SearchEntry } from '../../src/api/http/docs/site/search-entry.ts'
-import { sources, type Source } from './chapters.ts'
+import { anchorOf, codeBlock, heading, html, table } from './html.ts'
+import type { Heading, Manual, ManualPage } from './manual.ts'
+import type { SearchEntry } from '../../shell/search-entry.ts'
+import { sources, type Source } from '../chapters.ts'
 
 /** Files of the repository that a broker serves under another name. */
 const SERVED: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import { nameOf, type ApiDocument, type ApiParameter, type Schema } from '../../snippets/openapi.ts'
+import { nameOf, type ApiDocument, type ApiParameter, type Schema } from '../openapi.ts'
 import { html, prose, type Html } from './html.ts'
 
 type Schemas = ApiDocument['components']['schemas']

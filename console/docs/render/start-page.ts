@@ -1,4 +1,4 @@
-import { hintUrl, type RequestContext } from '../../server/context.ts'
+import { hintUrl, type RequestContext } from '../../../src/api/http/server/context.ts'
 import { codeBlock, heading, html } from './html.ts'
 import type { Page } from './layout.ts'
 import { chapters } from './manual-pages.ts'
