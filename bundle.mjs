@@ -1,7 +1,7 @@
 // Puts the command and the broker, with the libraries that they use, into one folder that needs only Node: dist/synod. A broker is
 // ready in half the time when it does not look for 500 modules. Tests of single modules run what tsc compiles. Tests of processes
 // run this folder, and the packages contain it.
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
 import { bundleConsole } from './console/bundle.mjs'
 
@@ -64,27 +64,7 @@ const brokerBuild = build({
   logLevel: 'warning',
 })
 
-/** Node 20 cannot run TypeScript, so the renderer is bundled first. It runs here while esbuild works in its own process. */
-async function renderManual() {
-  const outfile = 'dist/render-manual.mjs'
-  await build({
-    entryPoints: ['console/docs/render/markdown.ts'],
-    outfile,
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
-    packages: 'external',
-  })
-  const { writeManual } = await import(`./${outfile}`)
-  mkdirSync(OUT, { recursive: true })
-  writeManual(`${OUT}/manual.json.gz`)
-}
-
-const [{ metafile }, consoleSources] = await Promise.all([
-  brokerBuild,
-  bundleConsole(`${OUT}/console.json`),
-  renderManual(),
-])
+const [{ metafile }, consoleSources] = await Promise.all([brokerBuild, bundleConsole(`${OUT}/console.json`)])
 // The packages list the licences of these files.
 writeFileSync('dist/bundled.json', JSON.stringify([...Object.keys(metafile.inputs), ...consoleSources]))
 

@@ -1,4 +1,5 @@
-// Builds the files that brokers serve below /console/. Each is stored gzipped, and its name contains its hash.
+// Builds the console and the documentation that brokers serve. Each file is stored gzipped, and the name of a script or style
+// contains its hash.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -21,6 +22,32 @@ const OPTIONS = {
 
 /** Writes all files into one JSON `file`, by name and as base64. Returns the paths of its sources. */
 export async function bundleConsole(file) {
+  const scripts = bundleScripts()
+  const [{ files, inputs }, site] = await Promise.all([scripts, renderDocs(scripts.then(({ frame }) => frame))])
+  // Brokers unzip these pages themselves, so speed matters more than size.
+  for (const [name, text] of site) files.set(name, gzipSync(text, { level: 3 }))
+  const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
+  mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(file, JSON.stringify(Object.fromEntries(encoded)))
+  return inputs
+}
+
+/** Node 20 cannot run TypeScript, so the renderer is bundled first. It runs here while esbuild works in its own process. */
+async function renderDocs(frame) {
+  const outfile = 'dist/render-docs.mjs'
+  await build({
+    entryPoints: ['console/docs/render/site.ts'],
+    outfile,
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+  })
+  const { renderSite } = await import(`../${outfile}`)
+  return renderSite(frame)
+}
+
+async function bundleScripts() {
   // These come first, because the page needs the name of the worker.
   const parts = await build({
     ...OPTIONS,
@@ -64,13 +91,11 @@ export async function bundleConsole(file) {
       .replace(`{${script}}`, urlOf(result, script))
       .replaceAll(/\{(theme|style|pages|logo)\}/g, (_, name) => urlOf(parts, name))
   files.set('index.html', gzipSync(filled('console/index.html', page, 'main')))
-  // The broker puts the pages of the documentation into this frame. It serves no name with two dots as a file.
-  files.set('docs.template.html', gzipSync(filled('console/docs/template.html', docs, 'docs')))
-
-  const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])
-  mkdirSync(dirname(file), { recursive: true })
-  writeFileSync(file, JSON.stringify(Object.fromEntries(encoded)))
-  return [parts, page, docs].flatMap(({ metafile }) => Object.keys(metafile.inputs))
+  return {
+    files,
+    frame: filled('console/docs/template.html', docs, 'docs'),
+    inputs: [parts, page, docs].flatMap(({ metafile }) => Object.keys(metafile.inputs)),
+  }
 }
 
 function urlOf({ metafile }, entry) {

@@ -28,6 +28,7 @@ const PORTS = [
   ...inside('src/services', 'log/port access metadata/port groups/port insight/port'),
   'src/consensus/trace',
 ]
+const SERVED = 'src/api/http/console/served.ts'
 const CLIENT = 'clients/typescript/src'
 
 /** These parts see less: besides src/base and themselves, only what is listed. The longest matching name applies. */
@@ -40,12 +41,9 @@ export const ONLY = {
   ],
   'src/api': PORTS,
   'src/cli': [...PORTS, ...inside('src/broker', 'index.ts config'), CLIENT],
-  console: [
-    ...PORTS,
-    'src/consensus',
-    ...inside('src/api/http', 'snippets console/served.ts docs/site/search-entry.ts'),
-    CLIENT,
-  ],
+  console: [...PORTS, 'src/consensus', SERVED, CLIENT],
+  // It runs in the build, and shows each error as a broker would send it.
+  'console/docs/render': ['console', SERVED, 'src/api/http/problem.ts'],
 }
 
 /** The packages that a part must not import. */

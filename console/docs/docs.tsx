@@ -1,4 +1,4 @@
-/** Adds the console's header, copy buttons and "Try it" to pages that a broker has rendered. They are readable without it. */
+/** Adds the console's header, copy buttons and "Try it" to pages that the build has rendered. They are readable without it. */
 import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { useState } from 'preact/hooks'

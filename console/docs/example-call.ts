@@ -1,6 +1,5 @@
 import type { Call, Scalar } from '../snippets/call.ts'
-import { nameOf, type ApiParameter, type Operation } from './openapi.ts'
-import type { Parameter, Signature } from '../snippets/signature.ts'
+import type { Operation } from './openapi.ts'
 
 /** Optional parameters that an example needs to show anything, or to show what the operation is for. */
 const QUERIES: Readonly<Record<string, Call['query']>> = {
@@ -39,31 +38,7 @@ export function exampleCall(operation: Operation, baseUrl: string): Call {
   }
 }
 
-export function signatureOf(operation: Operation): Signature {
-  const { operationId, tags, parameters = [], requestBody } = operation
-  const typeName = nameOf(Object.values(requestBody?.content ?? {})[0]?.schema)
-  const responseType = responseTypeOf(operation)
-  return {
-    operationId,
-    tag: tags[0],
-    parameters: parameters.map((each) => ({
-      name: each.name,
-      in: each.in,
-      isRequired: each.required === true,
-      type: typeOf(each),
-    })),
-    ...(typeName === undefined ? {} : { body: { typeName, isRequired: requestBody?.required === true } }),
-    ...(responseType === undefined ? {} : { responseType }),
-  }
-}
-
 function responseTypeOf({ responses }: Operation): string | undefined {
   const successes = Object.entries(responses).filter(([status]) => status.startsWith('2'))
   return successes.flatMap(([, { content = {} }]) => Object.keys(content))[0]
-}
-
-function typeOf({ schema }: ApiParameter): Parameter['type'] {
-  if (schema.enum !== undefined) return 'enum'
-  if (schema.type === 'integer') return schema.format === 'int32' ? 'int32' : 'int64'
-  return schema.type === 'boolean' || schema.type === 'number' ? schema.type : 'string'
 }

@@ -15,7 +15,7 @@ import { CallFields, TextInput } from './call-fields.tsx'
 import { startExchange, type Exchange, type Progress } from './exchange.ts'
 import { indented, Outcome } from './outcome.tsx'
 
-/** The broker writes this into an operation's page. */
+/** The build writes this into an operation's page. */
 export interface Trial {
   readonly operation: Operation
   readonly needsKey: boolean

@@ -1,9 +1,20 @@
-import type { SearchEntry } from './search-entry.ts'
-
 const EXCERPT_BEFORE = 30
 const EXCERPT_LENGTH = 110
 /** People type these in questions, and they say nothing about the subject. */
 const FILLERS = /^(?:a|an|and|are|can|do|does|how|i|in|is|my|of|the|to|what|when|why)$/
+
+/** One place in the documentation that a search can find. /docs/search.json lists them all. */
+export interface SearchEntry {
+  readonly kind: 'Manual' | 'API' | 'Error'
+  readonly title: string
+  /** The operationId. Typing it counts like typing the title. */
+  readonly alias?: string
+  /** Where the entry belongs: its page, its method and path, or its status. */
+  readonly context: string
+  readonly href: string
+  /** Plain text. */
+  readonly text: string
+}
 
 export interface Ranked {
   readonly entry: SearchEntry

@@ -1,9 +1,8 @@
-import type { SearchEntry } from './search-entry.ts'
 import { api, body } from '../api/client.ts'
 import { PREFIX } from '../api/prefix.ts'
 import { SERVED } from '../api/served.ts'
 import { brokerLink, docsLink, groupLink, partitionLink, recordLink, topicLink } from '../ui/links.ts'
-import { rankDocs } from './rank-docs.ts'
+import { rankDocs, type SearchEntry } from './rank-docs.ts'
 import { SECTIONS } from './sections.ts'
 
 const PER_KIND_MAX = 6

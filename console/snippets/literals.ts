@@ -30,16 +30,3 @@ export function list(
 export function indented(text: string, indent: string): string {
   return text.replaceAll(/^(?=.)/gm, indent)
 }
-
-/** `if-match` and `ifMatch` both become `IfMatch`. */
-export function pascalCase(name: string): string {
-  return name.replaceAll(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase())
-}
-
-export function camelCase(name: string): string {
-  return pascalCase(name).replace(/^./, (letter) => letter.toLowerCase())
-}
-
-export function snakeCase(name: string): string {
-  return camelCase(name).replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-}

@@ -15,14 +15,6 @@ export interface Produced {
   readonly isAcksAll: boolean
 }
 
-/** A record of a batch or of an ingest. */
-export interface RecordInput {
-  readonly key?: string
-  readonly value?: unknown
-  readonly text?: string
-  readonly base64?: string
-}
-
 const HEADER_PREFIX = /^record-header-/i
 
 export function producedBy(call: Call): Produced {
@@ -31,7 +23,7 @@ export function producedBy(call: Call): Produced {
   const named = given(call.headers).filter(([name]) => HEADER_PREFIX.test(name))
   const listed = [...(headerOf(call, 'record-headers-base64') ?? '').matchAll(/([^,\s=]+)=([^,\s]*)/g)]
   return {
-    topic: topicOf(call),
+    topic: String(call.params?.topic),
     value,
     contentType: headerOf(call, 'content-type') ?? impliedType(value),
     key: keyBase64 === undefined ? key?.toString() : decoded(bytesOf(String(keyBase64))),
@@ -56,15 +48,6 @@ function impliedType(value: Data): string {
   return 'text/plain; charset=utf-8'
 }
 
-export function topicOf({ params }: Call): string {
-  return String(params?.topic)
-}
-
-/** Where a reading call starts. */
-export function startOf({ query }: Call): string {
-  return String(query?.from ?? 'earliest')
-}
-
-export function bytesOf(base64: string): Uint8Array {
+function bytesOf(base64: string): Uint8Array {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0))
 }

@@ -1,7 +1,6 @@
-import { nameOf, type ApiDocument, type ApiParameter, type Schema } from '../openapi.ts'
+import { nameOf, type ApiParameter, type Schema } from '../openapi.ts'
+import type { Schemas } from './api.ts'
 import { html, prose, type Html } from './html.ts'
-
-type Schemas = ApiDocument['components']['schemas']
 
 /** A parameter, a header, or a member of an object. The texts may have `code` spans. */
 export interface Field {

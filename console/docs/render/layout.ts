@@ -1,5 +1,4 @@
 import { html, type Html } from './html.ts'
-import type { Heading } from './manual.ts'
 
 /** The three parts of the documentation. Each has its own sidebar. */
 const AREAS = { Manual: '/docs', 'API reference': '/docs/api', 'Error codes': '/problems' } as const
@@ -16,10 +15,16 @@ export interface Link {
   readonly badge?: Html
 }
 
-/** A page in its three formats. The HTML is only the article, and is rendered only if a client asks for it. */
+export interface Heading {
+  readonly level: number
+  readonly id: string
+  readonly text: string
+}
+
+/** A page in its three formats. The HTML is only the article. */
 export interface Page {
   readonly title: string
-  readonly article: () => Html
+  readonly article: Html
   /** Listed beside the article. A page without this list has the whole width. */
   readonly headings?: readonly Heading[]
   readonly markdown: string
@@ -59,7 +64,7 @@ export function layout(page: Page, { area, groups }: Sidebar, path: string): Htm
       </nav>
       <main tabindex="-1">
         <p class="eyebrow">${groupName ?? area}</p>
-        ${page.article()}
+        ${page.article}
         <footer>
           ${at > 0 && neighbour(links[at - 1], 'prev', 'Previous')}
           ${neighbour(links[at + 1], 'next', 'Next')}

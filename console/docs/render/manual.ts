@@ -1,43 +1,154 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { gunzipSync } from 'node:zlib'
+/** Renders the Markdown files of the repository as the manual. */
+import { readFileSync } from 'node:fs'
+import { dirname, extname, join } from 'node:path/posix'
+import { Marked, type Token, type Tokens } from 'marked'
+import type { SearchEntry } from '../../shell/rank-docs.ts'
+import { sources, type Source } from './chapters.ts'
+import { anchorOf, codeBlock, heading, html, table } from './html.ts'
+import type { Heading, Link, Page, Sidebar } from './layout.ts'
 
-import type { SearchEntry } from '../../shell/search-entry.ts'
-
-/** A Markdown file of the repository, as packaging/manual has rendered it. */
-export interface ManualPage {
-  /** The page is served at /docs/{name}. */
-  readonly name: string
+export interface ManualPage extends Page {
   readonly chapter: string
-  /** The short name in the sidebar. */
-  readonly label: string
-  readonly title: string
-  readonly headings: readonly Heading[]
-  /** Everything below the title. */
-  readonly html: string
-  readonly markdown: string
-}
-
-export interface Heading {
-  readonly level: number
-  readonly id: string
-  readonly text: string
-}
-
-export interface Manual {
-  /** In reading order. */
-  readonly pages: readonly ManualPage[]
+  readonly link: Link
   readonly sections: readonly SearchEntry[]
 }
 
-/** Beside the bundle, or where the modules that tsc has compiled find the bundle. */
-const PLACES = ['manual.json.gz', '../../../../../synod/manual.json.gz']
+/** Files of the repository that a broker serves under another name. */
+const SERVED: Readonly<Record<string, string>> = {
+  openapi: '/docs/api',
+  'openapi/openapi.yaml': '/openapi.yaml',
+  'openapi/asyncapi.yaml': '/asyncapi.json',
+}
+/** The documents name the pages of a broker by the address of `npm start`. */
+const OWN_PAGE = /^http:\/\/localhost:8080(?=\/(docs|console|problems))/
 
-let loaded: Manual | undefined
+/** A line that is only a link to a file of examples/. */
+const EXAMPLE_LINK = /^\[[^\]]+\]\(((?:\.\.\/)*examples\/[\w/-]+\.\w+)\)$/gm
+const FENCES: Readonly<Record<string, string>> = { mjs: 'js', py: 'python' }
 
-/** Reads the manual on first use. */
-export function manual(): Manual {
-  if (loaded !== undefined) return loaded
-  const file = PLACES.map((place) => new URL(place, import.meta.url)).find((url) => existsSync(url))
-  if (file === undefined) throw new Error('The manual is missing from this installation.')
-  return (loaded = JSON.parse(gunzipSync(readFileSync(file)).toString()) as Manual)
+/** In reading order. */
+export function manualPages(): ManualPage[] {
+  const all = sources()
+  return all.map((source) => render(source, all))
+}
+
+export function chaptersOf(pages: readonly ManualPage[]): Sidebar['groups'] {
+  return [...new Set(pages.map(({ chapter }) => chapter))].map((name) => ({
+    name,
+    links: pages.filter(({ chapter }) => chapter === name).map(({ link }) => link),
+  }))
+}
+
+/** A package has no examples/, so the manual shows the programs that a page of the repository only links to. */
+function withExamples(source: Source): string {
+  return readFileSync(source.file, 'utf8').replaceAll(EXAMPLE_LINK, (_, target: string) => {
+    const extension = extname(target).slice(1)
+    return `\`\`\`${FENCES[extension] ?? extension}\n${readFileSync(pathOf(target, source), 'utf8')}\`\`\``
+  })
+}
+
+function render(source: Source, all: readonly Source[]): ManualPage {
+  const markdown = withExamples(source)
+  const ids = new Map<Token, string>()
+  const marked = parserFor(source, all, (token) => ids.get(token) ?? '')
+  const [first, ...body] = marked.lexer(markdown)
+  const title = source.file === 'README.md' ? 'Introduction' : plainText([first!])
+  const { name, chapter, label = title } = source
+  const href = `/docs/${name}`
+  const headings: Heading[] = []
+  const sections = [{ kind: 'Manual' as const, title, context: chapter, href, text: '' }]
+  for (const token of body) {
+    const text = plainText([token])
+    if (token.type !== 'heading') {
+      sections.at(-1)!.text += ` ${text}`
+      continue
+    }
+    const repeats = headings.filter((each) => each.text === text).length
+    const id = anchorOf(text) + (repeats === 0 ? '' : `-${repeats}`)
+    ids.set(token, id)
+    headings.push({ level: (token as Tokens.Heading).depth, id, text })
+    sections.push({ kind: 'Manual', title: text, context: label, href: `${href}#${id}`, text: '' })
+  }
+  const linked = markdown.replaceAll(
+    /(?<=\]\()[^)\s]+(?=\))/g,
+    (target) => addressOf(target, source, all) ?? pathOf(target, source),
+  )
+  const shown = headings.filter(({ level }) => level <= 3)
+  return {
+    chapter,
+    link: { href, label },
+    title,
+    headings: shown,
+    article: html`<h1>${title}</h1>
+      <div class="prose">${{ html: marked.parser(body) }}</div>`,
+    markdown: linked,
+    json: { title, headings: shown, markdown: linked },
+    sections: sections.map((section) => ({ ...section, text: section.text.replaceAll(/\s+/g, ' ').trim() })),
+  }
+}
+
+function parserFor(source: Source, all: readonly Source[], idOf: (heading: Token) => string): Marked {
+  return new Marked({
+    renderer: {
+      heading(token) {
+        return heading(token.depth, idOf(token), { html: this.parser.parseInline(token.tokens) })
+          .html
+      },
+      code: ({ text, lang = '' }) => codeBlock(text, lang || languageOf(text)).html,
+      table({ header, rows }) {
+        const cell = ({ tokens }: Tokens.TableCell) => ({ html: this.parser.parseInline(tokens) })
+        return table(
+          header.map(cell),
+          rows.map((row) => row.map(cell)),
+        ).html
+      },
+      link({ href, tokens }) {
+        const label = { html: this.parser.parseInline(tokens) }
+        const address = addressOf(href, source, all)
+        if (address !== undefined) return html`<a href="${address}">${label}</a>`.html
+        // A package has no source code, so the page names the file instead of linking to it.
+        const path = pathOf(href, source)
+        if (!path.includes(plainText(tokens)))
+          return html`${label} <small>(<code>${path}</code>)</small>`.html
+        return html`<span class="source" title="${path}">${label}</span>`.html
+      },
+      // Text such as <pid> is meant literally.
+      html: ({ text }) => (text.startsWith('<!--') ? '' : html`${text}`.html),
+    },
+  })
+}
+
+/** A block without a language is a diagram, a command that the tests do not run, or the output of a command. */
+function languageOf(code: string): string {
+  if (/[│─]/.test(code)) return 'text'
+  if (/^(?:curl|npx|npm|synod) [^\d]/.test(code)) return 'sh'
+  return /^[{[]/.test(code) ? 'json-output' : 'output'
+}
+
+/** Where a link leads on a broker. Undefined for source code. */
+function addressOf(target: string, source: Source, all: readonly Source[]): string | undefined {
+  if (/^([a-z]+:|#)/.test(target)) return target.replace(OWN_PAGE, '')
+  const path = pathOf(target, source)
+  const page = all.find(({ file }) => file === path || file === `${path}/README.md`)
+  return page === undefined ? SERVED[path] : `/docs/${page.name}${/#.*/.exec(target)?.[0] ?? ''}`
+}
+
+function pathOf(target: string, { file }: Source): string {
+  return join(dirname(file), target.replace(/#.*/, ''))
+}
+
+/** The words of the tokens. Programs are left out, because their words would match almost any search. */
+function plainText(tokens: readonly Token[]): string {
+  const texts = tokens.map((given) => {
+    const token = given as Partial<Pick<Tokens.Table, 'rows'> & Pick<Tokens.Paragraph, 'tokens' | 'text'>> & {
+      items?: Tokens.ListItem[]
+    }
+    const parts = token.items ?? token.rows?.flat()
+    if (parts !== undefined) return parts.map((part) => plainText(part.tokens)).join(token.rows ? ' · ' : ' ')
+    if (token.tokens !== undefined) return plainText(token.tokens)
+    return given.type === 'code' && !['sh', 'yaml'].includes((given as Tokens.Code).lang ?? '')
+      ? ''
+      : (token.text ?? ' ')
+  })
+  return texts.join('')
 }

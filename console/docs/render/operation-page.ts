@@ -1,41 +1,45 @@
-import { isErrorCode } from '../../../src/base/error-codes.ts'
-import type { ErrorCode } from '../../../src/base/errors.ts'
-import type { Call } from '../../snippets/call.ts'
-import { exampleCall, signatureOf } from '../example-call.ts'
+import { readFileSync } from 'node:fs'
+import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import { curlOf, wscatOf } from '../../snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../snippets/languages.ts'
-import { operationsOf, type ApiDocument, type ApiResponse, type Operation } from '../openapi.ts'
-import { operationSnippet } from '../../snippets/operation.ts'
-import type { Endpoint } from '../../../src/api/http/api/endpoint.ts'
-import { COMMON_CODES } from '../../../src/api/http/api/responses.ts'
-import { needsText, openapiDocument } from '../../../src/api/http/docs/document.ts'
+import { exampleCall } from '../example-call.ts'
+import type { ApiResponse, Operation } from '../openapi.ts'
+import { errorCodesOf, type Api, type Schemas } from './api.ts'
+import { exampleFile, type ExampleName } from './examples.ts'
 import { fieldsHtml, fieldsMarkdown, fieldsOf, parameterField, sampleOf, type Field } from './fields.ts'
 import { anchorOf, codeBlock, heading, html, prose, type Html } from './html.ts'
 import type { Page } from './layout.ts'
 import { problemTable } from './problem-pages.ts'
 import { FRAMES_PATH, methodBadge } from './reference.ts'
 
-type Schemas = ApiDocument['components']['schemas']
-
 const PLACES = { path: 'Path parameters', query: 'Query parameters', header: 'Request headers' }
 /** Every response has these. */
 const COMMON_HEADERS = ['Request-Id', 'Synod-Broker']
+/** The operations that the clients have a method of their own for, and the programs that show it. */
+const EXAMPLES: Readonly<Record<string, ExampleName>> = {
+  produceRecord: 'producer',
+  produceBatch: 'producer',
+  ingestRecords: 'bulk',
+  subscribeTopic: 'subscriber',
+  openSession: 'subscriber',
+  fetchNext: 'worker',
+  fetchRecords: 'worker',
+}
+const CLIENTS = ['typescript', 'python', 'go', 'java'] as const
 
-/** The whole document takes a quarter of a second to generate, so each page generates only its own part. */
-const documents = new Map<Endpoint, ApiDocument>()
+interface Snippet {
+  readonly language: Language
+  readonly code: string
+}
 
-export function operationPage(endpoint: Endpoint, baseUrl: string, hasKeys: boolean): Page {
-  const { route } = endpoint
-  const document = documents.get(endpoint) ?? (openapiDocument([endpoint]) as ApiDocument)
-  documents.set(endpoint, document)
-  const operation = operationsOf(document)[0]!
-  const { schemas } = document.components
-  const { method, path, summary, responses } = operation
-  const call = { ...exampleCall(operation, baseUrl), needsKey: hasKeys && route.access !== 'public' }
-  const snippets = snippetsOf(call, operation)
-  const needs = `Needs ${needsText(route.access) ?? 'no credentials'}.`
+/** With `needsKey`, the example call sends a key. */
+export function operationPage(operation: Operation, { schemas, commonCodes }: Api, needsKey: boolean): Page {
+  const { operationId, method, path, summary, responses } = operation
+  const snippets = snippetsOf(operation, needsKey)
+  const { description, needs } = textsOf(operation)
   const inputs = inputsOf(operation, schemas)
   const successes = Object.entries(responses).filter(([status]) => Number(status) < 400)
-  const errors = errorsOf(operation)
+  const errors = errorCodesOf(operation).filter((code) => !commonCodes.includes(code))
   const outputs = successes.map(([status, response], index) => {
     const isRepeated = successes.slice(0, index).some(([, earlier]) => bodyOf(earlier) === bodyOf(response))
     return outputOf(status, response, isRepeated, schemas)
@@ -44,16 +48,16 @@ export function operationPage(endpoint: Endpoint, baseUrl: string, hasKeys: bool
   // The dialog "Try it" starts from this.
   const trial = JSON.stringify({
     operation: { ...operation, responses: Object.fromEntries(successes) },
-    needsKey: call.needsKey,
+    needsKey,
   })
 
-  const article = () =>
+  const article =
     html`<h1>${summary}</h1>
       <p class="endpoint">${methodBadge(method)}<code>${path}</code><span data-trial="${trial}"></span></p>
       <div class="split">
         <div class="prose">
-          <p>${prose(route.description)}</p>
-          ${route.operationId === 'openSession' && html`<p>See <a href="${FRAMES_PATH}">the frames</a> and <a href="/docs/sessions">how a session works</a>.</p>`}
+          <p>${prose(description)}</p>
+          ${operationId === 'openSession' && html`<p>See <a href="${FRAMES_PATH}">the frames</a> and <a href="/docs/sessions">how a session works</a>.</p>`}
           <p class="needs">${prose(needs)} <a href="/docs/access">About access</a></p>
         </div>
         <div class="examples">
@@ -80,7 +84,7 @@ export function operationPage(endpoint: Endpoint, baseUrl: string, hasKeys: bool
         </div>
       </div>`
   const markdown = [
-    `# ${summary}\n\n    ${method} ${path}\n\n${route.description} ${needs}\n\n\`\`\`sh\n${snippets[0]?.code}\n\`\`\`\n`,
+    `# ${summary}\n\n    ${method} ${path}\n\n${description} ${needs}\n\n\`\`\`sh\n${snippets[0]?.code}\n\`\`\`\n`,
     ...inputs.map(
       ({ title, note, fields }) => `## ${title}\n\n${note && `${note}\n\n`}${fieldsMarkdown(fields)}`,
     ),
@@ -88,25 +92,28 @@ export function operationPage(endpoint: Endpoint, baseUrl: string, hasKeys: bool
       ({ status, note, fields, headers }) =>
         `## Response ${status}\n\n${note}\n\n${fieldsMarkdown([...fields, ...headers])}`,
     ),
-    `## Errors\n\n${[...errors, ...COMMON_CODES].map((code) => `\`${code}\``).join(', ')}. See /problems/{code}.\n`,
+    `## Errors\n\n${[...errors, ...commonCodes].map((code) => `\`${code}\``).join(', ')}. See /problems/{code}.\n`,
   ].join('\n')
   const examples = Object.fromEntries(snippets.map(({ language, code }) => [language, code]))
   return { title: summary, article, markdown, json: { ...operation, examples } }
 }
 
-/** The error codes that are particular to the operation. */
-function errorsOf({ responses }: Operation): ErrorCode[] {
-  return Object.entries(responses)
-    .filter(([status]) => Number(status) >= 400)
-    .flatMap(([, { description }]) => description.split('`').filter(isErrorCode))
-    .filter((code) => !COMMON_CODES.includes(code))
+/** The document ends a description with the grants that the operation needs. */
+export function textsOf({ description }: Operation): { description: string; needs: string } {
+  const [, rest, needs] = /^(.*) (Needs (?:`|credentials).*)$/s.exec(description) ?? []
+  return { description: rest ?? description, needs: needs ?? 'Needs no credentials.' }
 }
 
-function snippetsOf(call: Call, operation: Operation): { language: Language; code: string }[] {
-  return (Object.keys(LANGUAGES) as Language[]).flatMap((language) => {
-    const code = operationSnippet(language, call, signatureOf(operation))
-    return code === undefined ? [] : [{ language, code }]
-  })
+function snippetsOf(operation: Operation, needsKey: boolean): Snippet[] {
+  const call = { ...exampleCall(operation, BASE_URL), needsKey }
+  const command = { language: 'curl', code: '101' in operation.responses ? wscatOf(call) : curlOf(call) } as const
+  const name = EXAMPLES[operation.operationId]
+  if (name === undefined) return [command]
+  const programOf = (file: string) =>
+    readFileSync(file, 'utf8')
+      .trimEnd()
+      .replace(/http:\/\/localhost:8080(.), .http:\/\/localhost:8081./, `${BASE_URL}$1`)
+  return [command, ...CLIENTS.map((language) => ({ language, code: programOf(exampleFile(language, name)) }))]
 }
 
 function inputsOf({ parameters = [], requestBody }: Operation, schemas: Schemas) {
@@ -169,7 +176,7 @@ function sampleResponse(
 }
 
 /** Radio buttons choose the language, so the tabs work without a script. */
-function snippetTabs(snippets: readonly { language: Language; code: string }[]): Html {
+function snippetTabs(snippets: readonly Snippet[]): Html {
   const tabs = snippets.map(
     ({ language, code }, index) =>
       html`<label
@@ -181,5 +188,7 @@ function snippetTabs(snippets: readonly { language: Language; code: string }[]):
           />${LANGUAGES[language]}</label
         >${codeBlock(code, language)}`,
   )
-  return html`<div class="snippets" role="group" aria-label="Example call">${tabs}</div>`
+  const clients = CLIENTS.map((name, index) => html`${index > 0 && ', '}<a href="/docs/${name}">${LANGUAGES[name]}</a>`)
+  return html`<div class="snippets" role="group" aria-label="Example call">${tabs}</div>
+    ${snippets.length > 1 && html`<p class="needs">To install a client and give it a key: ${clients}.</p>`}`
 }

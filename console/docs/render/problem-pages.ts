@@ -37,7 +37,7 @@ export function problemPage(code: ErrorCode): Page {
   return {
     title: code,
     headings: [],
-    article: () =>
+    article:
       html`<h1>${code}</h1>
         <p class="intro">${summary}</p>
         <div class="prose">
@@ -71,7 +71,7 @@ export function problemIndex(): Page {
   return {
     title: 'Error codes',
     headings: groups.map(({ name }) => ({ level: 2, id: anchorOf(name), text: name })),
-    article: () =>
+    article:
       html`<h1>Error codes</h1>
         <p class="intro">
           Every error is an <code>application/problem+json</code> document (RFC 9457) with one of these codes.

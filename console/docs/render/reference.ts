@@ -1,37 +1,36 @@
-import { VERSION } from '../../../src/base/version.ts'
-import type { Route } from '../../../src/api/http/api/endpoint.ts'
-import { COMMON_CODES } from '../../../src/api/http/api/responses.ts'
-import { DESCRIPTION, TAGS } from '../../../src/api/http/docs/document.ts'
+import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import type { Operation } from '../openapi.ts'
+import type { Api } from './api.ts'
 import { heading, html, prose, type Html } from './html.ts'
 import type { Page, Sidebar } from './layout.ts'
 import { problemTable } from './problem-pages.ts'
 
 export const FRAMES_PATH = '/docs/api/frames'
 
-export function operationPath({ operationId }: Pick<Route, 'operationId'>): string {
+export function operationPath({ operationId }: Operation): string {
   return `/docs/api/${operationId}`
 }
 
 export function methodBadge(method: string): Html {
-  return html`<span class="method ${method.toLowerCase()}">${method.toUpperCase()}</span>`
+  return html`<span class="method ${method.toLowerCase()}">${method}</span>`
 }
 
-export function referenceSidebar(routes: readonly Route[]): Sidebar {
+export function referenceSidebar(api: Api): Sidebar {
   const general = [
     { href: '/docs/api', label: 'Overview' },
     { href: FRAMES_PATH, label: 'WebSocket frames' },
   ]
-  const linkOf = (route: Route) => ({
-    href: operationPath(route),
-    label: labelOf(route),
-    badge: methodBadge(route.method),
+  const linkOf = (operation: Operation) => ({
+    href: operationPath(operation),
+    label: labelOf(operation),
+    badge: methodBadge(operation.method),
   })
-  const tags = byTag(routes).map(({ title, own }) => ({ name: title, links: own.map(linkOf) }))
+  const tags = byTag(api).map(({ title, own }) => ({ name: title, links: own.map(linkOf) }))
   return { area: 'API reference', groups: [{ name: 'API reference', links: general }, ...tags] }
 }
 
 /** Summaries are too long for a sidebar, so it spells out the operationId, which is also the name in the clients. */
-function labelOf({ operationId }: Route): string {
+function labelOf({ operationId }: Operation): string {
   const words = operationId
     .replaceAll(/[A-Z](?!$)/g, (letter) => ` ${letter.toLowerCase()}`)
     .replace(/I$/, ' I')
@@ -43,14 +42,14 @@ function labelOf({ operationId }: Route): string {
 }
 const SPELLINGS = ['JSON', 'YAML', 'Paxos', 'OpenAPI', 'AsyncAPI']
 
-export function referenceIndex(routes: readonly Route[], baseUrl: string): Page {
-  const tags = byTag(routes)
-  const row = (route: Route) =>
-    html`<a href="${operationPath(route)}"
-      >${methodBadge(route.method)}<code>${route.path}</code><span>${route.summary}</span></a
+export function referenceIndex(api: Api): Page {
+  const tags = byTag(api)
+  const row = (operation: Operation) =>
+    html`<a href="${operationPath(operation)}"
+      >${methodBadge(operation.method)}<code>${operation.path}</code><span>${operation.summary}</span></a
     >`
-  const line = (route: Route) =>
-    `- ${route.method.toUpperCase()} ${route.path}: ${route.summary} (${operationPath(route)})\n`
+  const line = (operation: Operation) =>
+    `- ${operation.method} ${operation.path}: ${operation.summary} (${operationPath(operation)})\n`
   return {
     title: 'API reference',
     headings: [...tags, { name: 'errors', title: 'Common errors' }].map(({ name, title }) => ({
@@ -58,14 +57,14 @@ export function referenceIndex(routes: readonly Route[], baseUrl: string): Page 
       id: name,
       text: title,
     })),
-    article: () =>
-      html`<h1>Synod API <span class="faint">${VERSION}</span></h1>
+    article:
+      html`<h1>Synod API <span class="faint">${api.info.version}</span></h1>
         <p class="intro">
           Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request.
         </p>
         <div class="prose">
           <ul>
-            <li>This broker’s address is <code>${baseUrl}</code>.</li>
+            <li>This broker’s address is <code>${BASE_URL}</code>.</li>
             <li>
               If the cluster has <a href="/docs/access">keys</a>, send one as
               <code>Authorization: Bearer …</code>. Each operation names the grant that it needs.
@@ -90,23 +89,23 @@ export function referenceIndex(routes: readonly Route[], baseUrl: string): Page 
             Any request can fail with these <a href="/problems">error codes</a>. Each operation lists its
             other errors.
           </p>
-          ${problemTable(COMMON_CODES)}
+          ${problemTable(api.commonCodes)}
         </div>`,
     markdown: [
-      `# Synod API ${VERSION}\n\n${DESCRIPTION}\n\nWebSocket frames: ${FRAMES_PATH}\n`,
+      `# Synod API ${api.info.version}\n\n${api.info.description}\n\nWebSocket frames: ${FRAMES_PATH}\n`,
       ...tags.map(({ title, own }) => `## ${title}\n\n${own.map(line).join('')}`),
     ].join('\n'),
     json: {
-      version: VERSION,
-      items: routes.map(({ operationId, method, path, summary }) => ({ operationId, method, path, summary })),
+      version: api.info.version,
+      items: api.operations.map(({ operationId, method, path, summary }) => ({ operationId, method: method.toLowerCase(), path, summary })),
     },
   }
 }
 
-function byTag(routes: readonly Route[]) {
-  return TAGS.map((tag) => ({
+function byTag({ tags, operations }: Api) {
+  return tags.map((tag) => ({
     ...tag,
     title: tag.name.replace('groups', 'consumer groups').replace(/^./, (letter) => letter.toUpperCase()),
-    own: routes.filter(({ tags }) => tags[0] === tag.name),
+    own: operations.filter((operation) => operation.tags[0] === tag.name),
   }))
 }

@@ -1,7 +1,7 @@
-import { hintUrl, type RequestContext } from '../../../src/api/http/server/context.ts'
+import { BASE_URL } from '../../../src/api/http/console/served.ts'
+import { VERSION } from '../../../src/base/version.ts'
 import { codeBlock, heading, html } from './html.ts'
-import type { Page } from './layout.ts'
-import { chapters } from './manual-pages.ts'
+import type { Page, Sidebar } from './layout.ts'
 
 const ADDRESSES = [
   ['/docs', 'the manual'],
@@ -22,7 +22,7 @@ const CARDS = [
   [
     '/docs/api',
     'Call the API',
-    'See every operation in curl and four languages, and try it against this cluster.',
+    'See every operation as a curl command, and try it against this cluster.',
   ],
   [
     '/docs/production',
@@ -32,21 +32,19 @@ const CARDS = [
 ] as const
 
 /** The page at `/`: commands to try against this broker, and links. */
-export function startPage(context: RequestContext): Page {
-  const { version, autoCreateTopics } = context.options
-  const url = hintUrl(context)
-  const topic = `${url}/v1/topics/greetings`
+export function startPage(chapters: Sidebar['groups'], autoCreateTopics: boolean): Page {
+  const topic = `${BASE_URL}/v1/topics/greetings`
   const steps: readonly (readonly [about: string, line: string])[] = [
     ...(autoCreateTopics ? [] : [['Create a topic:', `curl -X PUT ${topic}`] as const]),
     ['Store a record:', `curl -d hello ${topic}/records`],
     ['Read it, then wait for more:', `curl -N '${topic}/stream?from=earliest'`],
     [
-      `In your browser’s developer tools, at ${url}/docs:`,
+      `In your browser’s developer tools, at ${BASE_URL}/docs:`,
       `new WebSocket('${topic.replace('http', 'ws')}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
     ],
   ]
-  const article = () =>
-    html`<h1>Synod <span class="faint">${version}</span></h1>
+  const article =
+    html`<h1>Synod <span class="faint">${VERSION}</span></h1>
       <p class="intro">
         A durable message log that you use with curl and a browser. Write events with an HTTP POST, then read
         them live or replay them from any point.
@@ -62,7 +60,7 @@ export function startPage(context: RequestContext): Page {
         ${heading(2, 'manual', 'The manual')}
       </div>
       <div class="chapters">
-        ${chapters().map(
+        ${chapters.map(
           ({ name, links }) =>
             html`<div>
               <h3>${name}</h3>
@@ -78,24 +76,24 @@ export function startPage(context: RequestContext): Page {
     title: 'Documentation',
     article,
     markdown: [
-      `# Synod ${version}`,
+      `# Synod ${VERSION}`,
       ...steps.map(([about, line]) => `${about}\n\n    ${line}`),
       `${ADDRESSES.map(([path, about]) => `- ${path}: ${about}`).join('\n')}\n`,
     ].join('\n\n'),
-    json: { name: 'Synod', version, addresses: Object.fromEntries(ADDRESSES) },
+    json: { name: 'Synod', version: VERSION, addresses: Object.fromEntries(ADDRESSES) },
   }
 }
 
 /** The page at `/docs`. Its text forms also list the pages of the manual. */
-export function homePage(context: RequestContext): Page {
-  const page = startPage(context)
-  const lists = chapters().map(
+export function homePage(chapters: Sidebar['groups'], autoCreateTopics: boolean): Page {
+  const page = startPage(chapters, autoCreateTopics)
+  const lists = chapters.map(
     ({ name, links }) =>
       `\n## ${name}\n\n${links.map(({ href, label }) => `- ${href}: ${label}\n`).join('')}`,
   )
   return {
     ...page,
     markdown: page.markdown + lists.join(''),
-    json: { ...(page.json as object), manual: chapters() },
+    json: { ...(page.json as object), manual: chapters },
   }
 }

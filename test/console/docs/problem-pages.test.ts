@@ -24,7 +24,7 @@ describe('the page of a problem', () => {
     test(`says of ${code} what happened, what to do, whether to retry, and shows one`, () => {
       const forms = problemPage(code)
       for (const section of SECTIONS) {
-        assert.ok(forms.article().html.includes(`>${section}</a></h2>`), section)
+        assert.ok(forms.article.html.includes(`>${section}</a></h2>`), section)
         assert.ok(forms.markdown.includes(`\n## ${section}\n`), section)
       }
       const page = forms.json as PageJson
@@ -41,7 +41,7 @@ describe('the page of a problem', () => {
     const { items } = json as { items: { code: string; status: number }[] }
     assert.deepEqual(items.map(({ code }) => code).sort(), [...ERROR_CODES].sort())
     for (const code of ERROR_CODES) {
-      assert.ok(article().html.includes(`href="/problems/${code}"`))
+      assert.ok(article.html.includes(`href="/problems/${code}"`))
       assert.ok(markdown.includes(`(/problems/${code})`))
     }
   })

@@ -26,7 +26,7 @@ test('the documentation in a browser', WITH_BROWSER, async (t) => {
     await click(plain, 'Menu')
     await plain.getByRole('link', { name: 'Produce record' }).click()
     await plain.getByRole('radio', { name: 'Python' }).check()
-    assert.match(await plain.locator('.snippets pre:visible').innerText(), /produce_bytes/)
+    assert.match(await plain.locator('.snippets pre:visible').innerText(), /await client.produce/)
   })
 
   await t.test('"Try it" sends the edited call, and shows the response', async () => {

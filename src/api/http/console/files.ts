@@ -17,6 +17,10 @@ export function builtFile(name: string): Buffer | undefined {
   return (files ??= readFiles()).get(name)
 }
 
+export function builtFileNames(): string[] {
+  return [...(files ??= readFiles()).keys()]
+}
+
 /** Anyone may ask for these files, so all responses share one copy. */
 export function unzipped(gzipped: Buffer): Buffer {
   if (!contents.has(gzipped)) contents.set(gzipped, gunzipSync(gzipped))

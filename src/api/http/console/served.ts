@@ -1,3 +1,4 @@
+/** What the build of the console and the documentation, the broker that serves it, and the scripts agree on. */
 import type { ProviderLogin } from '../../../services/access/issuers.ts'
 
 /** The facts that a broker writes into its pages. A page needs them before any request, and without a login. */
@@ -17,3 +18,19 @@ export interface Provider extends ProviderLogin {
   readonly authorizationUrl: string
   readonly tokenUrl: string
 }
+
+/** Stands for the address of the broker in a page of the documentation, also with `ws` instead of `http`. */
+export const BASE_URL = 'http://{broker}'
+
+/** The first one is the default for clients that accept anything, such as curl. */
+export const PAGE_TYPES = ['text/markdown', 'text/html', 'application/json'] as const
+
+/** A page may have another text for a cluster that asks for keys, or for one that creates no topic on first use. */
+export type Variant = 'keys' | 'explicit-topics'
+
+/** The name of a page among the built files. No such name can be requested below /console/. */
+export function pageFile(type: (typeof PAGE_TYPES)[number], path: string, variant?: Variant): string {
+  return `${variant ?? 'any'} ${type} ${path}`
+}
+
+export const SEARCH_FILE = '/docs/search.json'

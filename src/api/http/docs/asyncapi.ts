@@ -9,8 +9,8 @@ const REFERENCE = '#/components/schemas/'
 /** The payload has no union of these, because client generators cannot handle one. */
 const EVENT_REFERENCES = Object.keys(EVENT_SCHEMAS).map((name) => ({ $ref: REFERENCE + name }))
 
-export const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
-export const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
+const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
+const SERVER_MESSAGES = [...Object.keys(SERVER_FRAMES), 'binaryRecords']
 
 /** A session, frame by frame; test/api/conformance/examples.test.ts sends them. */
 export const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
@@ -35,7 +35,7 @@ export const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object
   auth: { type: 'auth', id: '7', token: 'the-key-or-token' },
 }
 
-export const SESSION_DESCRIPTION =
+const SESSION_DESCRIPTION =
   'A session carries many subscriptions and produce requests on one WebSocket. The broker’s first frame is ' +
   '`welcome`. If the session needs credentials and its handshake had none, the client sends `auth` before that. ' +
   'Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +

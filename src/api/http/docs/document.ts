@@ -11,14 +11,14 @@ import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '..
 
 const OPTIONAL_CREDENTIALS = [{ bearer: [] }, {}]
 
-export const DESCRIPTION =
+const DESCRIPTION =
   'A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any ' +
   'broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the ' +
   'error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this ' +
   'reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its ' +
   'description gives null a meaning.'
 
-export const TAGS = [
+const TAGS = [
   { name: 'topics', description: 'Topics and their partitions' },
   { name: 'records', description: 'Producing and reading' },
   { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
@@ -68,9 +68,7 @@ function withAccess({ access, ...route }: Route): RouteConfig {
   return { ...route, responses, description: `${route.description} Needs ${needsText(access)}.` }
 }
 
-/** What a caller needs, or undefined if anyone may call. */
-export function needsText(access: Route['access']): string | undefined {
-  if (access === 'public' || access === 'anyone') return undefined
+function needsText(access: Exclude<Route['access'], 'public' | 'anyone'>): string {
   return access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
 }
 

@@ -28,7 +28,7 @@ import { READ_ENDPOINTS } from '../read/endpoints.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
 import { asyncapiDocument } from './asyncapi.ts'
 import { openapiDocument, toYaml } from './document.ts'
-import { pageEndpoints } from './pages.ts'
+import { PAGE_ENDPOINTS } from './pages.ts'
 
 // Each document is built on first use.
 let openapi: Record<string, unknown> | undefined
@@ -109,7 +109,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
     handle: (c) => c.json((asyncapi ??= { ...asyncapiDocument() }), 200),
   }),
   ...CONSOLE_ENDPOINTS,
-  ...pageEndpoints(() => ENDPOINTS),
+  ...PAGE_ENDPOINTS,
 ]
 
 /** Generating the YAML blocks the broker for a quarter of a second, so the bundle has a copy of the checked-in file. */

@@ -1,95 +1,54 @@
-import { gzipSync } from 'node:zlib'
+/** Serves the documentation, which the build has rendered (console/docs/DESIGN.md). */
 import { etag } from 'hono/etag'
 
-import { ERROR_CODES } from '../../../base/error-codes.ts'
-import { SynodError } from '../../../base/errors.ts'
 import { suggestName } from '../../../base/did-you-mean.ts'
+import { SynodError } from '../../../base/errors.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { CONSOLE_PATH, pageRoute } from '../console/endpoints.ts'
-import { builtFile, unzipped } from '../console/files.ts'
+import { builtFile, builtFileNames, unzipped } from '../console/files.ts'
 import { pagePolicy, sendBuiltFile, servedOf, withRelativeLinks } from '../console/page.ts'
+import { PAGE_TYPES, pageFile, SEARCH_FILE } from '../console/served.ts'
 import { clusterName, hintUrl, type RequestContext } from '../server/context.ts'
-import { preferredType } from './accept.ts'
-import { framesPage } from '../../../../console/docs/render/frames-page.ts'
-import { html } from '../../../../console/docs/render/html.ts'
-import { layout, type Page, type Sidebar } from '../../../../console/docs/render/layout.ts'
-import { manualPage, manualSidebar } from '../../../../console/docs/render/manual-pages.ts'
-import { manual } from '../../../../console/docs/render/manual.ts'
-import { operationPage } from '../../../../console/docs/render/operation-page.ts'
-import { problemIndex, problemPage, problemSidebar } from '../../../../console/docs/render/problem-pages.ts'
-import { FRAMES_PATH, referenceIndex, referenceSidebar } from '../../../../console/docs/render/reference.ts'
-import { searchIndex } from '../../../../console/docs/render/search-index.ts'
-import { homePage, startPage } from '../../../../console/docs/render/start-page.ts'
 
-/** The first type is the default for clients that accept anything, such as curl. */
-const TYPES = ['text/markdown', 'text/html', 'application/json'] as const
+type PageType = (typeof PAGE_TYPES)[number]
+
 /** Unlike the console, these pages may connect to any host, so that their examples work in a browser's developer tools. */
 const POLICY = pagePolicy(['http:', 'https:', 'ws:', 'wss:'])
+const PLACEHOLDERS = /\{served\}|\{clusterName\}|(?:http|ws):\/\/\{broker\}/g
+/** The Host header is part of the address, so a caller chooses its characters. */
+const ESCAPES: Readonly<Record<PageType, (text: string) => string>> = {
+  'text/markdown': (text) => text,
+  'text/html': (text) => text.replaceAll(/["&<>]/g, (character) => `&#${character.charCodeAt(0)};`),
+  'application/json': (text) => JSON.stringify(text).slice(1, -1),
+}
+/** Browsers send fewer than ten. Further ones are ignored. */
+const RANGES_MAX = 32
 
 /** The pages for people. They are hidden from the OpenAPI document, because generated clients do not need them. */
-export function pageEndpoints(all: () => readonly Endpoint[]): Endpoint[] {
-  const documented = () => all().filter(({ route }) => route.hide !== true)
-  const routes = () => documented().map(({ route }) => route)
-  const apiSidebar = () => referenceSidebar(routes())
-  let index: Buffer | undefined
-  return [
-    page('/', manualSidebar, startPage),
-    page('/docs', manualSidebar, homePage),
-    {
-      route: pageRoute('/docs/search.json'),
-      handle: async (request, response, context) => {
-        index ??= gzipSync(JSON.stringify(searchIndex(routes())))
-        sendBuiltFile(request, response, context, { name: 'search.json', gzipped: index })
-      },
-    },
-    page('/docs/api', apiSidebar, (context) => referenceIndex(routes(), hintUrl(context))),
-    page('/docs/{page}', manualSidebar, (context) =>
-      manualPage(find(context, manual().pages, ({ name }) => name, 'page', '/docs')),
-    ),
-    page(FRAMES_PATH, apiSidebar, framesPage),
-    page('/docs/api/{operation}', apiSidebar, (context) => {
-      const found = find(context, documented(), ({ route }) => route.operationId, 'operation', '/docs/api')
-      return operationPage(found, hintUrl(context), context.principal.isOpen !== true)
-    }),
-    page('/problems', problemSidebar, problemIndex),
-    page('/problems/{code}', problemSidebar, (context) =>
-      problemPage(find(context, ERROR_CODES, (code) => code, 'error code', '/problems')),
-    ),
-  ]
-}
+export const PAGE_ENDPOINTS: readonly Endpoint[] = [
+  page('/'),
+  page('/docs'),
+  {
+    route: pageRoute(SEARCH_FILE),
+    handle: async (request, response, context) =>
+      sendBuiltFile(request, response, context, { name: SEARCH_FILE, gzipped: required(SEARCH_FILE) }),
+  },
+  page('/docs/api'),
+  page('/docs/{page}', (name) => pathBelow('/docs', name, 'page')),
+  page('/docs/api/{operation}', (name) => pathBelow('/docs/api', name, 'operation')),
+  page('/problems'),
+  page('/problems/{code}', (name) => pathBelow('/problems', name, 'error code')),
+]
 
-/** The item that the path names. Errors: 'not-found', with a similar name if there is one. */
-function find<Item>(
-  { params: [name = ''] }: RequestContext,
-  items: readonly Item[],
-  nameOf: (item: Item) => string,
-  noun: string,
-  parent: string,
-): Item {
-  const item = items.find((each) => nameOf(each) === name)
-  if (item !== undefined) return item
-  const suggestion = suggestName(name.replace(/\.md$/, ''), items.map(nameOf))
-  throw new SynodError('not-found', `There is no ${noun} '${name.slice(0, 80)}'.`, {
-    hint:
-      suggestion === undefined ? `See ${parent} for all ${noun}s.` : `Did you mean ${parent}/${suggestion}?`,
-  })
-}
-
-function page(path: string, sidebar: () => Sidebar, render: (context: RequestContext) => Page): Endpoint {
+function page(route: string, pathOf: (name: string) => string = () => route): Endpoint {
   return endpoint({
-    route: { ...pageRoute(path), middleware: etag(), responses: { 200: { description: 'The page.' } } },
+    route: { ...pageRoute(route), middleware: etag(), responses: { 200: { description: 'The page.' } } },
     handle: (c) => {
-      const content = render(c.env)
-      const type = preferredType(c.req.header('accept'), TYPES)
+      const path = pathOf(c.env.params[0] ?? '')
+      const type = preferredType(c.req.header('accept'), PAGE_TYPES)
       if (type === 'text/html' && path === '/' && c.env.options.console !== 'off')
         return c.redirect(`.${CONSOLE_PATH}`)
-      const body =
-        type === 'text/html'
-          ? withRelativeLinks(documentOf(content, sidebar(), c.env), c.env.path)
-          : type === 'text/markdown'
-            ? content.markdown
-            : JSON.stringify(content.json)
-      return c.body(body, 200, {
+      return c.body(textOf(type, path, c.env), 200, {
         'Content-Type': type === 'application/json' ? type : `${type}; charset=utf-8`,
         'Content-Security-Policy': POLICY,
         'Referrer-Policy': 'no-referrer',
@@ -102,17 +61,83 @@ function page(path: string, sidebar: () => Sidebar, render: (context: RequestCon
   })
 }
 
-/** Fills console/docs/template.html, in which the bundler has put the names of the styles and scripts. */
-function documentOf(content: Page, sidebar: Sidebar, context: RequestContext): string {
-  const template = builtFile('docs.template.html')
-  if (template === undefined) throw new Error('The console’s files are missing from this installation.')
-  const parts = {
-    served: html`${JSON.stringify(servedOf(context))}`,
-    name: html`${clusterName(context)}`,
-    title: html`${content.title}`,
-    body: layout(content, sidebar, context.path === '/' ? '/docs' : context.path),
+/** The path of the page with this name. Errors: 'not-found', with a similar name if there is one. */
+function pathBelow(parent: string, name: string, noun: string): string {
+  const prefix = pageFile('text/html', `${parent}/`)
+  const names = builtFileNames()
+    .filter((file) => file.startsWith(prefix) && !file.includes('/', prefix.length))
+    .map((file) => file.slice(prefix.length))
+  if (names.includes(name)) return `${parent}/${name}`
+  const suggestion = suggestName(name.replace(/\.md$/, ''), names)
+  throw new SynodError('not-found', `There is no ${noun} '${name.slice(0, 80)}'.`, {
+    hint:
+      suggestion === undefined ? `See ${parent} for all ${noun}s.` : `Did you mean ${parent}/${suggestion}?`,
+  })
+}
+
+/** Picks the variant for this cluster, and fills in what the build cannot know. */
+function textOf(type: PageType, path: string, context: RequestContext): string {
+  const gzipped =
+    (context.principal.isOpen === true ? undefined : builtFile(pageFile(type, path, 'keys'))) ??
+    (context.options.autoCreateTopics ? undefined : builtFile(pageFile(type, path, 'explicit-topics'))) ??
+    required(pageFile(type, path))
+  const text = unzipped(gzipped).toString()
+  const linked = type === 'text/html' ? withRelativeLinks(text, context.path) : text
+  return linked.replaceAll(PLACEHOLDERS, (placeholder) => ESCAPES[type](valueOf(placeholder, context)))
+}
+
+function valueOf(placeholder: string, context: RequestContext): string {
+  if (placeholder === '{served}') return JSON.stringify(servedOf(context))
+  if (placeholder === '{clusterName}') return clusterName(context)
+  return placeholder.startsWith('ws') ? hintUrl(context).replace('http', 'ws') : hintUrl(context)
+}
+
+function required(name: string): Buffer {
+  const gzipped = builtFile(name)
+  if (gzipped === undefined) throw new Error('The documentation is missing from this installation.')
+  return gzipped
+}
+
+/**
+ * The offered type that the Accept header prefers (RFC 9110, 12.5.1). The first one wins a tie. Errors:
+ * 'not-acceptable'.
+ */
+export function preferredType<Type extends string>(
+  accept: string | undefined,
+  offered: readonly Type[],
+): Type {
+  const ranges = (accept ?? '*/*').split(',', RANGES_MAX).map(rangeOf)
+  let best: Type | undefined
+  let bestWeight = 0
+  for (const type of offered) {
+    const weight = weightOf(type, ranges)
+    if (weight <= bestWeight) continue
+    best = type
+    bestWeight = weight
   }
-  return unzipped(template)
-    .toString()
-    .replaceAll(/\{(served|name|title|body)\}/g, (_, name: keyof typeof parts) => parts[name].html)
+  if (best !== undefined) return best
+  throw new SynodError('not-acceptable', `This page is not available as '${(accept ?? '').slice(0, 100)}'.`, {
+    hint: `Accept one of: ${offered.join(', ')}.`,
+  })
+}
+
+interface Range {
+  readonly type: string
+  readonly weight: number
+}
+
+function rangeOf(text: string): Range {
+  const [type = '', ...parameters] = text.split(';', RANGES_MAX).map((part) => part.trim().toLowerCase())
+  const weight = Number(parameters.find((parameter) => parameter.startsWith('q='))?.slice(2) ?? '1')
+  return { type, weight: weight >= 0 && weight <= 1 ? weight : 0 }
+}
+
+/** The weight of the most specific matching range, or 0. */
+function weightOf(type: string, ranges: readonly Range[]): number {
+  const group = `${type.split('/', 1)[0]}/*`
+  for (const wanted of [type, group, '*/*']) {
+    const range = ranges.find((each) => each.type === wanted)
+    if (range !== undefined) return range.weight
+  }
+  return 0
 }

@@ -97,6 +97,18 @@ describe('documentation pages', () => {
     for (const path of addresses) assert.equal((await fetch(url + path)).status, 200, path)
   })
 
+  test('escape the address, which a caller chooses', async (t) => {
+    const { url } = await openGateway(t)
+    const host = `"><b>$&{served}\\`
+    const get = async (accept: string) => {
+      const options = { headers: { host, accept }, localAddress: OTHER_ADDRESS }
+      return text(await new Promise((resolve) => request(`${url}/docs/api/getTopic`, options, resolve).end()))
+    }
+    assert.ok((await get('text/html')).includes(`http://&#34;&#62;&#60;b&#62;$&#38;{served}\\/v1/topics/`))
+    const { examples } = JSON.parse(await get('application/json')) as { examples: { curl: string } }
+    assert.ok(examples.curl.includes(`http://${host}/v1/topics/`))
+  })
+
   test('are linked from the type of a problem', async (t) => {
     const { api, refused } = await openGateway(t)
     const { type } = await refused('topic-not-found', 'GET', '/v1/topics/nothing')

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
 
+import { rankDocs, type SearchEntry } from '../../../../console/shell/rank-docs.ts'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
-import { rankDocs } from '../../../../console/shell/rank-docs.ts'
 import { operationsOf, type ApiDocument } from '../../../../console/docs/openapi.ts'
-import type { SearchEntry } from '../../../../console/shell/search-entry.ts'
 import { VERSION } from '../../../../src/base/version.ts'
 import { openGateway } from '../support/open-gateway.ts'
 
 const PAGE_BYTES_MAX = 150_000
+const WITH_PROGRAMS = /^(?:produce|ingest|subscribe|openSession|fetch)/
 
 function textOf(html: string): string {
   const entities = { lt: '<', gt: '>', quot: '"', '#39': "'", amp: '&' }
@@ -72,14 +72,14 @@ test('the documentation', async (t) => {
   await t.test('shows every operation with its parameters, its grant, and calls to this broker', async () => {
     const operations = operationsOf((await (await get('/openapi.json')).json()) as ApiDocument)
     assert.ok(operations.length > 60)
-    for (const { operationId, parameters = [], description, path } of operations) {
+    for (const { operationId, parameters = [], description } of operations) {
       const html = pages.get(`/docs/api/${operationId}`) ?? ''
       for (const { name } of parameters)
         assert.ok(html.includes(`<code>${name}</code>`), `${operationId}: ${name}`)
       const needs = / (Needs .*)$/.exec(description)?.[1] ?? 'Needs no credentials.'
       assert.ok(textOf(html).includes(needs.replaceAll('`', '')), `${operationId}: ${needs}`)
       const calls = [...html.matchAll(/<pre.*?<\/pre>/gs)].filter(([pre]) => pre.includes(new URL(url).host))
-      assert.equal(calls.length, /api\.(json|yaml)$/.test(path) ? 1 : 5, operationId)
+      assert.equal(calls.length, WITH_PROGRAMS.test(operationId) ? 5 : 1, operationId)
     }
     assert.match(
       textOf(pages.get('/docs/api/createTopic') ?? ''),

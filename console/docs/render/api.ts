@@ -1,0 +1,83 @@
+/** Reads the checked-in API documents, so that the reference says what clients are generated from. */
+import { readFileSync } from 'node:fs'
+import { load } from 'js-yaml'
+import { isErrorCode } from '../../../src/base/error-codes.ts'
+import type { ErrorCode } from '../../../src/base/errors.ts'
+import { nameOf, operationsOf, type ApiDocument, type Operation, type Schema } from '../openapi.ts'
+
+export type Schemas = ApiDocument['components']['schemas']
+
+export interface Api extends Pick<ApiDocument, 'info' | 'tags'> {
+  readonly operations: readonly Operation[]
+  readonly schemas: Schemas
+  /** The errors that any request can cause. */
+  readonly commonCodes: readonly ErrorCode[]
+}
+
+export interface SessionApi {
+  readonly description: string
+  readonly clientFrames: readonly Frame[]
+  readonly brokerFrames: readonly Frame[]
+  readonly closeCodes: readonly { readonly code: number; readonly reason: string }[]
+  readonly schemas: Schemas
+}
+
+export interface Frame {
+  readonly name: string
+  readonly schema: Schema
+  readonly example: unknown
+}
+
+interface AsyncapiDocument {
+  readonly info: { readonly description: string }
+  readonly channels: { readonly session: { readonly description: string } }
+  readonly operations: Readonly<Record<'clientSends' | 'brokerSends', { readonly messages: readonly Schema[] }>>
+  readonly components: {
+    readonly messages: Readonly<Record<string, { payload: Schema; examples?: { payload: unknown }[] }>>
+    readonly schemas: Schemas
+  }
+}
+
+export function readApi(): Api {
+  const document = read('openapi/openapi.yaml') as ApiDocument
+  const operations = operationsOf(document)
+  const commonCodes = operations
+    .filter((operation) => !isPublic(operation))
+    .map(errorCodesOf)
+    .reduce((common, codes) => common.filter((code) => codes.includes(code)))
+  return { ...document, operations, schemas: document.components.schemas, commonCodes }
+}
+
+export function isPublic({ security }: Operation): boolean {
+  return security?.length === 0
+}
+
+export function errorCodesOf({ responses }: Operation): ErrorCode[] {
+  return Object.entries(responses)
+    .filter(([status]) => !(Number(status) < 400))
+    .flatMap(([, { description }]) => description.split('`').filter(isErrorCode))
+}
+
+export function readSessionApi(): SessionApi {
+  const { info, channels, operations, components } = read('openapi/asyncapi.yaml') as AsyncapiDocument
+  const frameOf = (reference: Schema): Frame => {
+    const name = nameOf(reference)!
+    const { payload, examples } = components.messages[name]!
+    return { name, schema: components.schemas[nameOf(payload)!]!, example: examples?.[0]?.payload }
+  }
+  return {
+    description: info.description,
+    clientFrames: operations.clientSends.messages.map(frameOf),
+    brokerFrames: operations.brokerSends.messages.map(frameOf),
+    closeCodes: [...channels.session.description.matchAll(/^- (\d+): (.)(.*)/gm)].map(([, code, first, rest]) => ({
+      code: Number(code),
+      reason: `${first!.toUpperCase()}${rest}.`,
+    })),
+    schemas: components.schemas,
+  }
+}
+
+/** The broker's `yaml` would take three times as long as `js-yaml`, and `npm start` waits for this. */
+function read(file: string): unknown {
+  return load(readFileSync(file, 'utf8'))
+}
