@@ -30,7 +30,7 @@ const modules = [
   ...['.ts', '.tsx'].flatMap((ending) => filesBelow('console', ending)),
 ]
 const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md'].concat(
-  ['docs', 'src', 'console', 'test', 'bench', 'openapi', 'packaging'].flatMap((folder) =>
+  ['docs', 'src', 'console', 'test', 'bench', 'examples', 'openapi', 'packaging'].flatMap((folder) =>
     filesBelow(folder, '.md'),
   ),
   ['', ...readdirSync('clients')]

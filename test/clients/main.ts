@@ -60,8 +60,8 @@ async function main(): Promise<number> {
     rows.push(await rowOf(language, repeats, values['all-required'], parts))
   const ready = rows.filter(({ hasRun }) => hasRun).map(({ language }) => language)
   const documents = [
-    ...(isAll ? ['../docs/tour.test.js', ...(ready.includes('python') ? ['recipes.js'] : [])] : []),
-    ...(isAll || values.snippets ? ['snippets/check.js'] : []),
+    ...(isAll ? ['../system/examples/examples.test.js', ...(ready.includes('python') ? ['recipes.js'] : [])] : []),
+    ...(isAll || values.snippets ? ['../system/examples/snippets.test.js'] : []),
   ]
   const documentsPass = runDocuments(ready, documents)
   console.log('')

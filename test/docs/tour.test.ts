@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { followClientReadmes } from './client-readmes.ts'
+import { followExamples } from '../system/examples/examples.ts'
 import { Reader } from './reader.ts'
 import { snippetsOf } from './snippets.ts'
 
@@ -16,7 +16,7 @@ test('docs/tour.md does what it shows, from the first line to the last', { skip:
     assert.ok(snippet.shown !== undefined, `Line ${snippet.line} shows no answer.`)
     await reader.follow(snippet)
   }
-  await followClientReadmes(reader)
+  await followExamples(reader, 'typescript')
   await reader.stop()
 })
 
@@ -26,7 +26,7 @@ test('the snippets of README.md work as written', { skip: without }, async (t) =
   const reader = new Reader(t)
   reader.have('app.ndjson', '{"text":"started"}\n')
   for (const snippet of snippets) await reader.follow(snippet)
-  await followClientReadmes(reader)
+  await followExamples(reader, 'typescript')
   await reader.stop()
 })
 

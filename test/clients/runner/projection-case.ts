@@ -3,17 +3,18 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { createSynodClient } from '../../../clients/typescript/src/client.ts'
+import { exampleFile } from '../../../console/docs/render/examples.ts'
 import { within } from '../../support/eventually.ts'
 import { call, json } from '../../system/api.ts'
 import type { GroupScene } from './group-scene.ts'
 import { PATIENCE_MS } from './group-worker.ts'
+import type { Language } from './languages.ts'
 
-/** Runs the program below "A projection" in the README of the language, as it is printed. */
+/** Runs the projection of examples/. */
 export async function projection({ program, urls, topic }: GroupScene): Promise<void> {
-  const readme = readFileSync(join(program, '../../README.md'), 'utf8')
-  const source = /^#+ A projection\n[^]*?^```\w+\n([^]*?)^```/m.exec(readme)?.[1] ?? assert.fail('The README has no projection.')
+  const source = readFileSync(exampleFile(basename(join(program, '../..')) as Language, 'projection'), 'utf8')
   const folder = mkdtempSync(join(tmpdir(), 'synod-projection-'))
   const local = source.replaceAll(/http:\/\/localhost:808(\d)/g, (_, index) => urls[Number(index)]!)
   writeFileSync(join(folder, 'source'), local.replaceAll(/(?<=['"])purchases(?=['"])/g, topic))

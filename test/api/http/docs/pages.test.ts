@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { request, type IncomingMessage } from 'node:http'
+import { text as textOf } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
@@ -101,8 +103,8 @@ describe('documentation pages', () => {
     const { url } = await openGateway(t)
     const host = `"><b>$&{served}\\`
     const get = async (accept: string) => {
-      const options = { headers: { host, accept }, localAddress: OTHER_ADDRESS }
-      return text(await new Promise((resolve) => request(`${url}/docs/api/getTopic`, options, resolve).end()))
+      const options = { headers: { host, accept } }
+      return textOf(await new Promise<IncomingMessage>((resolve) => request(`${url}/docs/api/getTopic`, options, resolve).end()))
     }
     assert.ok((await get('text/html')).includes(`http://&#34;&#62;&#60;b&#62;$&#38;{served}\\/v1/topics/`))
     const { examples } = JSON.parse(await get('application/json')) as { examples: { curl: string } }

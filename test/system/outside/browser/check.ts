@@ -18,7 +18,6 @@ import { tryAccessFromPages } from './page-access.ts'
 import { openEvents } from './page-events.ts'
 import { shareAmongPages } from './page-group.ts'
 import { speakFromPage } from './page-calls.ts'
-import { tryReadmePage } from './readme-page.ts'
 
 const SCRIPT = fileURLToPath(new URL('./client-script.js', import.meta.url))
 const SILENCE_MS = 180_000
@@ -43,7 +42,6 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
     await look('the console', (cluster) => tryInConsole(browser, cluster.urls[0]!))
     await look('/docs', (cluster) => lookAtDocs(browser, cluster.urls[0]!))
     sentences.push(`docs/browsers.md: ${await tryAccessFromPages(browser)}`)
-    sentences.push(`README page: ${await tryReadmePage(browser)}`)
     sentences.push(`TypeScript client: ${await runClient()}`)
   } finally {
     await browser.close()
