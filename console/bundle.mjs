@@ -23,7 +23,10 @@ const OPTIONS = {
 /** Writes all files into one JSON `file`, by name and as base64. Returns the paths of its sources. */
 export async function bundleConsole(file) {
   const scripts = bundleScripts()
-  const [{ files, inputs }, site] = await Promise.all([scripts, renderDocs(scripts.then(({ frame }) => frame))])
+  const [{ files, inputs }, site] = await Promise.all([
+    scripts,
+    renderDocs(scripts.then(({ frame }) => frame)),
+  ])
   // Brokers unzip these pages themselves, so speed matters more than size.
   for (const [name, text] of site) files.set(name, gzipSync(text, { level: 3 }))
   const encoded = [...files].map(([name, bytes]) => [name, bytes.toString('base64')])

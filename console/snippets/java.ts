@@ -17,27 +17,21 @@ export function javaProgram(call: Call): string {
   const print = 'System.out.println(receipt);'
   // produceBytes takes no partition, and only text as key and headers.
   if (!isPlain)
-    return program(
-      call,
-      [
-        `var record = ${recordOf(record)};`,
-        `var receipt = client.produce(${text(topic)}, List.of(record),${CONTINUED}${options}).get(0);`,
-        print,
-      ],
-    )
+    return program(call, [
+      `var record = ${recordOf(record)};`,
+      `var receipt = client.produce(${text(topic)}, List.of(record),${CONTINUED}${options}).get(0);`,
+      print,
+    ])
   const rest = [
     typeof key === 'string' ? text(key) : 'null',
     mapOf(headers, (each) => text(each as string)),
     options,
   ]
-  return program(
-    call,
-    [
-      `var value = ${bytes(value)};`,
-      `var receipt = client.produceBytes(${text(topic)}, value, ${text(contentType)},${CONTINUED}${rest.join(', ')});`,
-      print,
-    ],
-  )
+  return program(call, [
+    `var value = ${bytes(value)};`,
+    `var receipt = client.produceBytes(${text(topic)}, value, ${text(contentType)},${CONTINUED}${rest.join(', ')});`,
+    print,
+  ])
 }
 
 function recordOf({ value, contentType, key, partition, headers }: Produced): string {
@@ -57,7 +51,7 @@ function program({ baseUrl, needsKey }: Call, lines: readonly string[]): string 
   const body = lines.join('\n')
   return [
     'import dev.synod.client.*;',
-'import java.util.*;',
+    'import java.util.*;',
     ...(body.includes('(UTF_8)') ? ['import static java.nio.charset.StandardCharsets.UTF_8;'] : []),
     '',
     'public class Main {',

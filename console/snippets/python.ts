@@ -15,7 +15,12 @@ export function pythonProgram(call: Call): string {
     acks: isAcksAll ? 'all' : undefined,
   }).map(([name, option]) => `${name}=${literal(option)}`)
   const bytes = typeof value === 'string' ? `${literal(value)}.encode()` : literal(value)
-  const produce = list('receipt = await client.produce_bytes(', [literal(topic), bytes, ...options], ')', INDENT)
+  const produce = list(
+    'receipt = await client.produce_bytes(',
+    [literal(topic), bytes, ...options],
+    ')',
+    INDENT,
+  )
   const access = call.needsKey === true ? `, key=os.environ["${KEY_VARIABLE}"]` : ''
   return [
     'import asyncio',

@@ -31,7 +31,9 @@ export interface Frame {
 interface AsyncapiDocument {
   readonly info: { readonly description: string }
   readonly channels: { readonly session: { readonly description: string } }
-  readonly operations: Readonly<Record<'clientSends' | 'brokerSends', { readonly messages: readonly Schema[] }>>
+  readonly operations: Readonly<
+    Record<'clientSends' | 'brokerSends', { readonly messages: readonly Schema[] }>
+  >
   readonly components: {
     readonly messages: Readonly<Record<string, { payload: Schema; examples?: { payload: unknown }[] }>>
     readonly schemas: Schemas
@@ -69,10 +71,12 @@ export function readSessionApi(): SessionApi {
     description: info.description,
     clientFrames: operations.clientSends.messages.map(frameOf),
     brokerFrames: operations.brokerSends.messages.map(frameOf),
-    closeCodes: [...channels.session.description.matchAll(/^- (\d+): (.)(.*)/gm)].map(([, code, first, rest]) => ({
-      code: Number(code),
-      reason: `${first!.toUpperCase()}${rest}.`,
-    })),
+    closeCodes: [...channels.session.description.matchAll(/^- (\d+): (.)(.*)/gm)].map(
+      ([, code, first, rest]) => ({
+        code: Number(code),
+        reason: `${first!.toUpperCase()}${rest}.`,
+      }),
+    ),
     schemas: components.schemas,
   }
 }

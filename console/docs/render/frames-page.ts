@@ -5,7 +5,13 @@ import type { Page } from './layout.ts'
 
 const TITLE = 'WebSocket frames'
 
-export function framesPage({ description, clientFrames, brokerFrames, closeCodes, schemas }: SessionApi): Page {
+export function framesPage({
+  description,
+  clientFrames,
+  brokerFrames,
+  closeCodes,
+  schemas,
+}: SessionApi): Page {
   const shown = ({ name, schema, example }: Frame) => ({
     name,
     description: schema.description ?? '',
@@ -37,20 +43,19 @@ export function framesPage({ description, clientFrames, brokerFrames, closeCodes
       ]),
       { level: 2, id: 'close-codes', text: 'Close codes' },
     ],
-    article:
-      html`<h1>${TITLE}</h1>
-        <div class="prose">
-          <p>${prose(description)}</p>
-          <p>
-            <a href="/docs/sessions">WebSocket sessions</a> explains the rules. You can
-            <a href="/docs/api/openSession">open a session</a> and send frames yourself.
-          </p>
-          ${senders.map(section)} ${heading(2, 'close-codes', 'Close codes')}
-          ${table(
-            ['Code', 'Meaning'],
-            closeCodes.map(({ code, reason }) => [code, prose(reason)]),
-          )}
-        </div>`,
+    article: html`<h1>${TITLE}</h1>
+      <div class="prose">
+        <p>${prose(description)}</p>
+        <p>
+          <a href="/docs/sessions">WebSocket sessions</a> explains the rules. You can
+          <a href="/docs/api/openSession">open a session</a> and send frames yourself.
+        </p>
+        ${senders.map(section)} ${heading(2, 'close-codes', 'Close codes')}
+        ${table(
+          ['Code', 'Meaning'],
+          closeCodes.map(({ code, reason }) => [code, prose(reason)]),
+        )}
+      </div>`,
     markdown: [
       `# ${TITLE}\n\n${description}\n`,
       ...senders.flatMap(({ title, frames }) => [

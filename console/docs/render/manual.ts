@@ -91,8 +91,7 @@ function parserFor(source: Source, all: readonly Source[], idOf: (heading: Token
   return new Marked({
     renderer: {
       heading(token) {
-        return heading(token.depth, idOf(token), { html: this.parser.parseInline(token.tokens) })
-          .html
+        return heading(token.depth, idOf(token), { html: this.parser.parseInline(token.tokens) }).html
       },
       code: ({ text, lang = '' }) => codeBlock(text, lang || languageOf(text)).html,
       table({ header, rows }) {

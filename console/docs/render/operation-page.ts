@@ -51,38 +51,37 @@ export function operationPage(operation: Operation, { schemas, commonCodes }: Ap
     needsKey,
   })
 
-  const article =
-    html`<h1>${summary}</h1>
-      <p class="endpoint">${methodBadge(method)}<code>${path}</code><span data-trial="${trial}"></span></p>
-      <div class="split">
-        <div class="prose">
-          <p>${prose(description)}</p>
-          ${operationId === 'openSession' && html`<p>See <a href="${FRAMES_PATH}">the frames</a> and <a href="/docs/sessions">how a session works</a>.</p>`}
-          <p class="needs">${prose(needs)} <a href="/docs/access">About access</a></p>
-        </div>
-        <div class="examples">
-          ${snippetTabs(snippets)}
-          ${
-            sample &&
-            html`<figure>
-              <figcaption>Shape of the response</figcaption>
-              ${codeBlock(sample, 'json')}
-            </figure>`
-          }
-        </div>
-        <div class="prose">
-          ${inputs.map(
-            ({ title, note, fields }) =>
-              html`${heading(2, anchorOf(title), title)}${note !== '' && html`<p>${prose(note)}</p>`}${fields.length > 0 && fieldsHtml(fields, 'required')}`,
-          )}
-          ${heading(2, 'responses', 'Responses')}${outputs.map(outputHtml)}${heading(2, 'errors', 'Errors')}
-          ${errors.length > 0 && problemTable(errors)}
-          <p>
-            Any request can ${errors.length > 0 && 'also '}fail with a
-            <a href="/docs/api#errors">common error</a>.
-          </p>
-        </div>
-      </div>`
+  const article = html`<h1>${summary}</h1>
+    <p class="endpoint">${methodBadge(method)}<code>${path}</code><span data-trial="${trial}"></span></p>
+    <div class="split">
+      <div class="prose">
+        <p>${prose(description)}</p>
+        ${operationId === 'openSession' && html`<p>See <a href="${FRAMES_PATH}">the frames</a> and <a href="/docs/sessions">how a session works</a>.</p>`}
+        <p class="needs">${prose(needs)} <a href="/docs/access">About access</a></p>
+      </div>
+      <div class="examples">
+        ${snippetTabs(snippets)}
+        ${
+          sample &&
+          html`<figure>
+            <figcaption>Shape of the response</figcaption>
+            ${codeBlock(sample, 'json')}
+          </figure>`
+        }
+      </div>
+      <div class="prose">
+        ${inputs.map(
+          ({ title, note, fields }) =>
+            html`${heading(2, anchorOf(title), title)}${note !== '' && html`<p>${prose(note)}</p>`}${fields.length > 0 && fieldsHtml(fields, 'required')}`,
+        )}
+        ${heading(2, 'responses', 'Responses')}${outputs.map(outputHtml)}${heading(2, 'errors', 'Errors')}
+        ${errors.length > 0 && problemTable(errors)}
+        <p>
+          Any request can ${errors.length > 0 && 'also '}fail with a
+          <a href="/docs/api#errors">common error</a>.
+        </p>
+      </div>
+    </div>`
   const markdown = [
     `# ${summary}\n\n    ${method} ${path}\n\n${description} ${needs}\n\n\`\`\`sh\n${snippets[0]?.code}\n\`\`\`\n`,
     ...inputs.map(
@@ -106,7 +105,10 @@ export function textsOf({ description }: Operation): { description: string; need
 
 function snippetsOf(operation: Operation, needsKey: boolean): Snippet[] {
   const call = { ...exampleCall(operation, BASE_URL), needsKey }
-  const command = { language: 'curl', code: '101' in operation.responses ? wscatOf(call) : curlOf(call) } as const
+  const command = {
+    language: 'curl',
+    code: '101' in operation.responses ? wscatOf(call) : curlOf(call),
+  } as const
   const name = EXAMPLES[operation.operationId]
   if (name === undefined) return [command]
   const programOf = (file: string) =>
@@ -188,7 +190,9 @@ function snippetTabs(snippets: readonly Snippet[]): Html {
           />${LANGUAGES[language]}</label
         >${codeBlock(code, language)}`,
   )
-  const clients = CLIENTS.map((name, index) => html`${index > 0 && ', '}<a href="/docs/${name}">${LANGUAGES[name]}</a>`)
+  const clients = CLIENTS.map(
+    (name, index) => html`${index > 0 && ', '}<a href="/docs/${name}">${LANGUAGES[name]}</a>`,
+  )
   return html`<div class="snippets" role="group" aria-label="Example call">${tabs}</div>
     ${snippets.length > 1 && html`<p class="needs">To install a client and give it a key: ${clients}.</p>`}`
 }

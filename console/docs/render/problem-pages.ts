@@ -3,7 +3,7 @@ import { SynodError, type ErrorCode } from '../../../src/base/errors.ts'
 import { HTTP_STATUS, toProblem } from '../../../src/api/http/problem.ts'
 import { anchorOf, codeBlock, heading, html, prose, table, type Html } from './html.ts'
 import type { Page, Sidebar } from './layout.ts'
-import { EXAMPLES } from './problem-texts.ts'
+import { EXAMPLES } from './problem-examples.ts'
 
 const SORTED_CODES = ERROR_CODES.toSorted((a, b) => HTTP_STATUS[a] - HTTP_STATUS[b] || a.localeCompare(b))
 const GROUPS = [
@@ -37,17 +37,16 @@ export function problemPage(code: ErrorCode): Page {
   return {
     title: code,
     headings: [],
-    article:
-      html`<h1>${code}</h1>
-        <p class="intro">${summary}</p>
-        <div class="prose">
-          ${sections.map(
-            ([name, text]) =>
-              html`${heading(2, anchorOf(name), name)}
-                <p>${prose(text)}</p>`,
-          )}
-          ${heading(2, 'example', 'Example')} ${codeBlock(request, 'sh')} ${codeBlock(response, 'json')}
-        </div>`,
+    article: html`<h1>${code}</h1>
+      <p class="intro">${summary}</p>
+      <div class="prose">
+        ${sections.map(
+          ([name, text]) =>
+            html`${heading(2, anchorOf(name), name)}
+              <p>${prose(text)}</p>`,
+        )}
+        ${heading(2, 'example', 'Example')} ${codeBlock(request, 'sh')} ${codeBlock(response, 'json')}
+      </div>`,
     markdown: [
       `# ${code}`,
       summary,
@@ -71,16 +70,15 @@ export function problemIndex(): Page {
   return {
     title: 'Error codes',
     headings: groups.map(({ name }) => ({ level: 2, id: anchorOf(name), text: name })),
-    article:
-      html`<h1>Error codes</h1>
-        <p class="intro">
-          Every error is an <code>application/problem+json</code> document (RFC 9457) with one of these codes.
-          Its <code>hint</code> says what to try next, and <code>sideEffects</code> says whether a write may
-          have happened.
-        </p>
-        <div class="prose">
-          ${groups.map(({ name, codes }) => html`${heading(2, anchorOf(name), name)}${problemTable(codes)}`)}
-        </div>`,
+    article: html`<h1>Error codes</h1>
+      <p class="intro">
+        Every error is an <code>application/problem+json</code> document (RFC 9457) with one of these codes.
+        Its <code>hint</code> says what to try next, and <code>sideEffects</code> says whether a write may
+        have happened.
+      </p>
+      <div class="prose">
+        ${groups.map(({ name, codes }) => html`${heading(2, anchorOf(name), name)}${problemTable(codes)}`)}
+      </div>`,
     markdown: `# Error codes\n\n${lines.join('')}`,
     json: { items },
   }

@@ -57,47 +57,51 @@ export function referenceIndex(api: Api): Page {
       id: name,
       text: title,
     })),
-    article:
-      html`<h1>Synod API <span class="faint">${api.info.version}</span></h1>
-        <p class="intro">
-          Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request.
+    article: html`<h1>Synod API <span class="faint">${api.info.version}</span></h1>
+      <p class="intro">
+        Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request.
+      </p>
+      <div class="prose">
+        <ul>
+          <li>This broker’s address is <code>${BASE_URL}</code>.</li>
+          <li>
+            If the cluster has <a href="/docs/access">keys</a>, send one as
+            <code>Authorization: Bearer …</code>. Each operation names the grant that it needs.
+          </li>
+          <li>
+            In a request body, an optional field that is <code>null</code> counts as omitted, unless its
+            description says otherwise.
+          </li>
+          <li>
+            To generate a client, use <a href="/openapi.yaml">openapi.yaml</a> and
+            <a href="/asyncapi.json">asyncapi.json</a>.
+          </li>
+        </ul>
+        ${tags.map(
+          ({ name, title, description, own }) =>
+            html`${heading(2, name, title)}
+              <p>${prose(description)}.</p>
+              <div class="operations">${own.map(row)}</div>`,
+        )}
+        ${heading(2, 'errors', 'Common errors')}
+        <p>
+          Any request can fail with these <a href="/problems">error codes</a>. Each operation lists its other
+          errors.
         </p>
-        <div class="prose">
-          <ul>
-            <li>This broker’s address is <code>${BASE_URL}</code>.</li>
-            <li>
-              If the cluster has <a href="/docs/access">keys</a>, send one as
-              <code>Authorization: Bearer …</code>. Each operation names the grant that it needs.
-            </li>
-            <li>
-              In a request body, an optional field that is <code>null</code> counts as omitted, unless its
-              description says otherwise.
-            </li>
-            <li>
-              To generate a client, use <a href="/openapi.yaml">openapi.yaml</a> and
-              <a href="/asyncapi.json">asyncapi.json</a>.
-            </li>
-          </ul>
-          ${tags.map(
-            ({ name, title, description, own }) =>
-              html`${heading(2, name, title)}
-                <p>${prose(description)}.</p>
-                <div class="operations">${own.map(row)}</div>`,
-          )}
-          ${heading(2, 'errors', 'Common errors')}
-          <p>
-            Any request can fail with these <a href="/problems">error codes</a>. Each operation lists its
-            other errors.
-          </p>
-          ${problemTable(api.commonCodes)}
-        </div>`,
+        ${problemTable(api.commonCodes)}
+      </div>`,
     markdown: [
       `# Synod API ${api.info.version}\n\n${api.info.description}\n\nWebSocket frames: ${FRAMES_PATH}\n`,
       ...tags.map(({ title, own }) => `## ${title}\n\n${own.map(line).join('')}`),
     ].join('\n'),
     json: {
       version: api.info.version,
-      items: api.operations.map(({ operationId, method, path, summary }) => ({ operationId, method: method.toLowerCase(), path, summary })),
+      items: api.operations.map(({ operationId, method, path, summary }) => ({
+        operationId,
+        method: method.toLowerCase(),
+        path,
+        summary,
+      })),
     },
   }
 }

@@ -19,11 +19,7 @@ const CARDS = [
     'Take the tour',
     'Store records, kill a broker, and see that nothing is lost. It takes five minutes.',
   ],
-  [
-    '/docs/api',
-    'Call the API',
-    'See every operation as a curl command, and try it against this cluster.',
-  ],
+  ['/docs/api', 'Call the API', 'See every operation as a curl command, and try it against this cluster.'],
   [
     '/docs/production',
     'Go to production',
@@ -43,35 +39,34 @@ export function startPage(chapters: Sidebar['groups'], autoCreateTopics: boolean
       `new WebSocket('${topic.replace('http', 'ws')}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
     ],
   ]
-  const article =
-    html`<h1>Synod <span class="faint">${VERSION}</span></h1>
-      <p class="intro">
-        A durable message log that you use with curl and a browser. Write events with an HTTP POST, then read
-        them live or replay them from any point.
-      </p>
-      <div class="cards">
-        ${CARDS.map(([href, name, about]) => html`<a class="panel" href="${href}"><b>${name}</b>${about}</a>`)}
+  const article = html`<h1>Synod <span class="faint">${VERSION}</span></h1>
+    <p class="intro">
+      A durable message log that you use with curl and a browser. Write events with an HTTP POST, then read
+      them live or replay them from any point.
+    </p>
+    <div class="cards">
+      ${CARDS.map(([href, name, about]) => html`<a class="panel" href="${href}"><b>${name}</b>${about}</a>`)}
+    </div>
+    <div class="prose">
+      ${heading(2, 'first-record', 'Your first record')}
+      <ol class="steps">
+        ${steps.map(([about, line]) => html`<li>${about}${codeBlock(line, line.startsWith('curl') ? 'sh' : 'js')}</li>`)}
+      </ol>
+      ${heading(2, 'manual', 'The manual')}
+    </div>
+    <div class="chapters">
+      ${chapters.map(
+        ({ name, links }) =>
+          html`<div>
+            <h3>${name}</h3>
+            ${links.map(({ href, label }) => html`<a href="${href}">${label}</a>`)}
+          </div>`,
+      )}
+      <div>
+        <h3>For programs</h3>
+        ${ADDRESSES.slice(2).map(([path]) => html`<a href="${path}"><code>${path}</code></a>`)}
       </div>
-      <div class="prose">
-        ${heading(2, 'first-record', 'Your first record')}
-        <ol class="steps">
-          ${steps.map(([about, line]) => html`<li>${about}${codeBlock(line, line.startsWith('curl') ? 'sh' : 'js')}</li>`)}
-        </ol>
-        ${heading(2, 'manual', 'The manual')}
-      </div>
-      <div class="chapters">
-        ${chapters.map(
-          ({ name, links }) =>
-            html`<div>
-              <h3>${name}</h3>
-              ${links.map(({ href, label }) => html`<a href="${href}">${label}</a>`)}
-            </div>`,
-        )}
-        <div>
-          <h3>For programs</h3>
-          ${ADDRESSES.slice(2).map(([path]) => html`<a href="${path}"><code>${path}</code></a>`)}
-        </div>
-      </div>`
+    </div>`
   return {
     title: 'Documentation',
     article,

@@ -104,7 +104,11 @@ describe('documentation pages', () => {
     const host = `"><b>$&{served}\\`
     const get = async (accept: string) => {
       const options = { headers: { host, accept } }
-      return textOf(await new Promise<IncomingMessage>((resolve) => request(`${url}/docs/api/getTopic`, options, resolve).end()))
+      return textOf(
+        await new Promise<IncomingMessage>((resolve) =>
+          request(`${url}/docs/api/getTopic`, options, resolve).end(),
+        ),
+      )
     }
     assert.ok((await get('text/html')).includes(`http://&#34;&#62;&#60;b&#62;$&#38;{served}\\/v1/topics/`))
     const { examples } = JSON.parse(await get('application/json')) as { examples: { curl: string } }
