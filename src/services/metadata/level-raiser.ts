@@ -1,6 +1,6 @@
 import type { BrokerId } from '../../base/ids.ts'
 import { SynodError } from '../../base/errors.ts'
-import { commonLevel, levelsOf } from './machine/cluster-commands.ts'
+import { commonLevel, levelsOf } from './machine/commands/cluster-commands.ts'
 import type { Command } from './machine/commands.ts'
 import type { Metadata } from './machine/metadata.ts'
 

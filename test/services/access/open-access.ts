@@ -2,7 +2,7 @@ import { Authenticator } from '../../../src/services/access/authenticator.ts'
 import type { Jwts } from '../../../src/services/access/issuers.ts'
 import type { Access } from '../../../src/services/access/port.ts'
 import { CLUSTER_SECRET, type Author } from '../../../src/services/access/principal.ts'
-import { AccessTable } from '../../../src/services/metadata/access/access-table.ts'
+import { AccessTable } from '../../../src/services/metadata/machine/tables/access-table.ts'
 
 /** An author that may change everything, with or without keys in the cluster. */
 export const BY_OPERATOR: Author = { principal: CLUSTER_SECRET }

@@ -1,7 +1,7 @@
 import type { Author } from '../../access/principal.ts'
 import type { Problem } from '../machine/outcomes.ts'
-import type { Tables } from '../machine/tables.ts'
-import type { TopicEntry } from '../machine/topic-table.ts'
+import type { Tables } from '../machine/tables/tables.ts'
+import type { TopicEntry } from '../machine/tables/topic-table.ts'
 
 /** The limit `partitions`. It is checked on apply, so that requests at several brokers cannot exceed it together. */
 export function partitionLimitProblem(

@@ -6,10 +6,10 @@ import type { Member, PartitionPlacement } from '../../../base/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../base/topic-settings.ts'
 import type { Row } from '../../../replication/replica/state-machine.ts'
 import { settingsAt } from './command-codec.ts'
-import type { FormerRequest } from './request-history.ts'
-import { operationNumber, type OperationEntry } from './operation-table.ts'
-import { Tables, type ClusterEntry } from './tables.ts'
-import type { TopicEntry } from './topic-table.ts'
+import type { FormerRequest } from './tables/request-history.ts'
+import { operationNumber, type OperationEntry } from './tables/operation-table.ts'
+import { Tables, type ClusterEntry } from './tables/tables.ts'
+import type { TopicEntry } from './tables/topic-table.ts'
 
 /**
  * Rows of the metadata's index; values are JSON. First byte of a key (stored: keep it stable), then:

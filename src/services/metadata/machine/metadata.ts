@@ -10,8 +10,8 @@ import {
   type Row,
   type StateMachine,
 } from '../../../replication/replica/state-machine.ts'
-import { ACCESS_HANDLERS, authorProblem } from '../access/access-commands.ts'
-import type { AccessTable } from '../access/access-table.ts'
+import { ACCESS_HANDLERS, authorProblem } from './commands/key-commands.ts'
+import type { AccessTable } from './tables/access-table.ts'
 import { decodeCommand } from './command-codec.ts'
 import type { Command, CommandOf } from './commands.ts'
 import {
@@ -25,16 +25,22 @@ import {
   operationRow,
   topicRow,
 } from './metadata-codec.ts'
-import type { FormerRequest } from './request-history.ts'
-import { formCluster, raiseLevel, registerBroker, renameCluster, replaceStore } from './cluster-commands.ts'
-import { OPERATION_HANDLERS } from './operation-commands.ts'
+import type { FormerRequest } from './tables/request-history.ts'
+import {
+  formCluster,
+  raiseLevel,
+  registerBroker,
+  renameCluster,
+  replaceStore,
+} from './commands/cluster-commands.ts'
+import { OPERATION_HANDLERS } from './commands/operation-commands.ts'
 import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
-import { applyTopicCommand } from './topic-commands.ts'
+import { applyTopicCommand } from './commands/topic-commands.ts'
 import { presentStore } from './store-replacement.ts'
 import { resetEvents } from './reset-events.ts'
-import { Tables } from './tables.ts'
-import type { AssignedLoad } from './topic-table.ts'
+import { Tables } from './tables/tables.ts'
+import type { AssignedLoad } from './tables/topic-table.ts'
 
 type Handler<Kind extends Command['kind']> = (command: CommandOf<Kind>, tables: Tables) => MetadataApplied
 

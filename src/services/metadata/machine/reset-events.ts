@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { MetadataEvent } from './outcomes.ts'
-import type { Tables } from './tables.ts'
+import type { Tables } from './tables/tables.ts'
 
 /** The events that replace those of the commands that a reset to a checkpoint skipped. */
 export function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {

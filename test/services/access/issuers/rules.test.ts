@@ -6,10 +6,10 @@ import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
 import { authorOf, type Author } from '../../../../src/services/access/principal.ts'
 import { principalOf, RULE_GRANT } from '../../../../src/services/access/rules.ts'
 import type { Claims } from '../../../../src/services/access/statement.ts'
-import { authorProblem } from '../../../../src/services/metadata/access/access-commands.ts'
+import { authorProblem } from '../../../../src/services/metadata/machine/commands/key-commands.ts'
 import { checkpointRows, decodeRow } from '../../../../src/services/metadata/machine/metadata-codec.ts'
 import { resetEvents } from '../../../../src/services/metadata/machine/reset-events.ts'
-import { Tables } from '../../../../src/services/metadata/machine/tables.ts'
+import { Tables } from '../../../../src/services/metadata/machine/tables/tables.ts'
 
 const issuerWith = (rules: readonly Rule[]): Issuer => ({
   kind: 'certificate',

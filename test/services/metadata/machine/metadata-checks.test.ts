@@ -10,7 +10,7 @@ import {
   sameBroker,
   topicDifferences,
 } from '../../../../src/services/metadata/machine/metadata-checks.ts'
-import { MemberTable } from '../../../../src/services/metadata/machine/member-table.ts'
+import { MemberTable } from '../../../../src/services/metadata/machine/tables/member-table.ts'
 import { brokerInfo, ids, member, placedOn } from '../command-arbitrary.ts'
 
 const brokers = new MemberTable()

@@ -10,7 +10,7 @@ import {
   formerRequestRow,
   topicRow,
 } from '../../../../src/services/metadata/machine/metadata-codec.ts'
-import type { TopicEntry } from '../../../../src/services/metadata/machine/topic-table.ts'
+import type { TopicEntry } from '../../../../src/services/metadata/machine/tables/topic-table.ts'
 import { member, placedOn } from '../command-arbitrary.ts'
 
 const entry: TopicEntry = {

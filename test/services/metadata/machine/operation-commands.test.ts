@@ -8,7 +8,7 @@ import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import {
   OPERATIONS_KEPT_MAX,
   OPERATIONS_RUNNING_MAX,
-} from '../../../../src/services/metadata/machine/operation-table.ts'
+} from '../../../../src/services/metadata/machine/tables/operation-table.ts'
 import type { MetadataApplied } from '../../../../src/services/metadata/machine/outcomes.ts'
 import { holdersOf, sameBrokers } from '../../../../src/services/metadata/placement/placement-change.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'

@@ -5,7 +5,7 @@ import { InvariantError } from '../../../../src/base/invariant.ts'
 import {
   FORMER_REQUESTS_MAX,
   FormerRequests,
-} from '../../../../src/services/metadata/machine/request-history.ts'
+} from '../../../../src/services/metadata/machine/tables/request-history.ts'
 
 const T1 = topicId('t1')
 

@@ -3,7 +3,10 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { groupId, topicId } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
-import { SUGGESTION_LETTERS_MAX, TopicTable } from '../../../../src/services/metadata/machine/topic-table.ts'
+import {
+  SUGGESTION_LETTERS_MAX,
+  TopicTable,
+} from '../../../../src/services/metadata/machine/tables/topic-table.ts'
 import { pluck } from '../../../support/lists.ts'
 import { placedOn } from '../command-arbitrary.ts'
 

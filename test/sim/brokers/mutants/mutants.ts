@@ -1,5 +1,5 @@
 import { AppliedWaiters } from '../../../../src/services/metadata/applied-waiters.ts'
-import { FormerRequests } from '../../../../src/services/metadata/machine/request-history.ts'
+import { FormerRequests } from '../../../../src/services/metadata/machine/tables/request-history.ts'
 import { Detector } from '../../../../src/consensus/detector/detector.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import type { AnyReplica } from '../../../../src/replication/hosting/group-kind.ts'

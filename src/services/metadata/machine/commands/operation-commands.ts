@@ -1,10 +1,10 @@
-import type { Operation, OperationSubject } from '../port/operation.ts'
-import type { PartitionPlacement } from '../../../base/topic.ts'
-import type { MemberTable } from './member-table.ts'
+import type { Operation, OperationSubject } from '../../port/operation.ts'
+import type { PartitionPlacement } from '../../../../base/topic.ts'
+import type { MemberTable } from '../tables/member-table.ts'
 import { inProgress, leavingProblem, noBroker, targetProblem } from './operation-checks.ts'
-import type { CommandOf, OperationSpec } from './commands.ts'
-import { OPERATIONS_RUNNING_MAX } from './operation-table.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import type { CommandOf, OperationSpec } from '../commands.ts'
+import { OPERATIONS_RUNNING_MAX } from '../tables/operation-table.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import {
   beginChange,
   cancelChange,
@@ -13,7 +13,7 @@ import {
   rememberFactor,
   sameBrokers,
   switchOver,
-} from '../placement/placement-change.ts'
+} from '../../placement/placement-change.ts'
 import {
   recoverUnsafely,
   countReplaced,
@@ -22,8 +22,8 @@ import {
   startReplacement,
   votersOf,
 } from './replacement-commands.ts'
-import { isReplacement } from './store-replacement.ts'
-import type { Tables } from './tables.ts'
+import { isReplacement } from '../store-replacement.ts'
+import type { Tables } from '../tables/tables.ts'
 
 /** Moving a partition has two steps: the new replicas have caught up, and the configuration is recorded. */
 const MOVE_STEPS = 2

@@ -1,6 +1,6 @@
-import type { BrokerId } from '../../../base/ids.ts'
-import { invariant } from '../../../base/invariant.ts'
-import type { Operation, OperationState } from '../port/operation.ts'
+import type { BrokerId } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import type { Operation, OperationState } from '../../port/operation.ts'
 
 /** Further operations are rejected with 'overloaded'. */
 export const OPERATIONS_RUNNING_MAX = 1_000

@@ -1,6 +1,6 @@
-import type { BrokerId } from '../../../base/ids.ts'
-import { invariant } from '../../../base/invariant.ts'
-import type { Member } from '../../../base/topic.ts'
+import type { BrokerId } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import type { Member } from '../../../../base/topic.ts'
 
 /** All brokers. Removed ones are kept so that their stores cannot rejoin. */
 export class MemberTable {

@@ -1,9 +1,9 @@
-import type { BrokerId } from '../../../base/ids.ts'
-import { isInternalTopic, type PartitionPlacement, type Topic } from '../../../base/topic.ts'
-import type { MemberTable } from './member-table.ts'
-import type { Problem } from './outcomes.ts'
-import { configProblem } from './topic-config.ts'
-import type { TopicTable } from './topic-table.ts'
+import type { BrokerId } from '../../../../base/ids.ts'
+import { isInternalTopic, type PartitionPlacement, type Topic } from '../../../../base/topic.ts'
+import type { MemberTable } from '../tables/member-table.ts'
+import type { Problem } from '../outcomes.ts'
+import { configProblem } from '../topic-config.ts'
+import type { TopicTable } from '../tables/topic-table.ts'
 
 /** Validates the target brokers of a move. */
 export function targetProblem(

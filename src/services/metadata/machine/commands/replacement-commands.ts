@@ -1,19 +1,19 @@
-import type { Replica } from '../../../base/ids.ts'
-import { invariant } from '../../../base/invariant.ts'
-import type { Member, PartitionPlacement } from '../../../base/topic.ts'
-import { rememberFactor } from '../placement/placement-change.ts'
+import type { Replica } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import type { Member, PartitionPlacement } from '../../../../base/topic.ts'
+import { rememberFactor } from '../../placement/placement-change.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
-import type { CommandOf } from './commands.ts'
-import type { MemberTable } from './member-table.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import type { CommandOf } from '../commands.ts'
+import type { MemberTable } from '../tables/member-table.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import {
   isOnOtherStore,
   isReplacement,
   onOtherStores,
   type Replacement,
   type ReplaceOperation,
-} from './store-replacement.ts'
-import type { Tables } from './tables.ts'
+} from '../store-replacement.ts'
+import type { Tables } from '../tables/tables.ts'
 
 /** Starts the replacement of a broker's registered store. */
 export function startReplacement(

@@ -1,13 +1,13 @@
-import { groupId, topicId } from '../../../base/ids.ts'
-import { topicSettings } from '../../../base/topic-settings.ts'
-import { replicationFactorOf, type PartitionPlacement, type Topic } from '../../../base/topic.ts'
-import { partitionLimitProblem, withCreator } from '../access/partition-limit.ts'
-import type { CommandOf, Replicas } from './commands.ts'
-import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
-import type { TopicEntry } from './topic-table.ts'
-import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
-import type { Tables } from './tables.ts'
-import { changeProblem, configProblem, sameConfig } from './topic-config.ts'
+import { groupId, topicId } from '../../../../base/ids.ts'
+import { topicSettings } from '../../../../base/topic-settings.ts'
+import { replicationFactorOf, type PartitionPlacement, type Topic } from '../../../../base/topic.ts'
+import { partitionLimitProblem, withCreator } from '../../access/partition-limit.ts'
+import type { CommandOf, Replicas } from '../commands.ts'
+import { groupCountProblem, placementProblem, topicDifferences } from '../metadata-checks.ts'
+import type { TopicEntry } from '../tables/topic-table.ts'
+import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
+import type { Tables } from '../tables/tables.ts'
+import { changeProblem, configProblem, sameConfig } from '../topic-config.ts'
 
 export function applyTopicCommand(
   command: CommandOf<'createTopic' | 'alterTopic' | 'deleteTopic'>,

@@ -1,7 +1,7 @@
-import { ISSUERS_MAX, type Issuer } from '../../access/issuers.ts'
-import type { CommandOf } from '../machine/commands.ts'
-import { refused, type MetadataApplied, type Problem } from '../machine/outcomes.ts'
-import type { Tables } from '../machine/tables.ts'
+import { ISSUERS_MAX, type Issuer } from '../../../access/issuers.ts'
+import type { CommandOf } from '../commands.ts'
+import { refused, type MetadataApplied, type Problem } from '../outcomes.ts'
+import type { Tables } from '../tables/tables.ts'
 
 export function putIssuer(
   { issuer, ifVersion }: CommandOf<'putIssuer'>,

@@ -1,8 +1,8 @@
-import type { BrokerId, GroupId } from '../../../base/ids.ts'
-import { invariant } from '../../../base/invariant.ts'
-import { isInternalTopic, type PartitionPlacement, type Topic, type TopicQuery } from '../../../base/topic.ts'
-import { suggestName } from '../../../base/did-you-mean.ts'
-import { assignedBrokers } from '../placement/placement-change.ts'
+import type { BrokerId, GroupId } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import { isInternalTopic, type PartitionPlacement, type Topic, type TopicQuery } from '../../../../base/topic.ts'
+import { suggestName } from '../../../../base/did-you-mean.ts'
+import { assignedBrokers } from '../../placement/placement-change.ts'
 
 /**
  * A suggestion compares about this many letters of the neighbouring names, so its cost does not grow with the cluster.

@@ -1,5 +1,5 @@
-import type { TopicId } from '../../../base/ids.ts'
-import { invariant } from '../../../base/invariant.ts'
+import type { TopicId } from '../../../../base/ids.ts'
+import { invariant } from '../../../../base/invariant.ts'
 
 /** The oldest requests are dropped first. Retries come within seconds, in which far fewer topics change. */
 export const FORMER_REQUESTS_MAX = 4_000

@@ -1,10 +1,10 @@
-import { KEYS_MAX, type Key, type KeyChange } from '../../access/keys.ts'
-import { ANONYMOUS, CLUSTER_SECRET, type Author, type Limits } from '../../access/principal.ts'
-import { permits, type Requirement } from '../../access/requirements.ts'
-import type { Command, CommandOf } from '../machine/commands.ts'
-import { refused, type MetadataApplied, type Problem } from '../machine/outcomes.ts'
-import type { Tables } from '../machine/tables.ts'
-import type { AccessTable } from './access-table.ts'
+import { KEYS_MAX, type Key, type KeyChange } from '../../../access/keys.ts'
+import { ANONYMOUS, CLUSTER_SECRET, type Author, type Limits } from '../../../access/principal.ts'
+import { permits, type Requirement } from '../../../access/requirements.ts'
+import type { Command, CommandOf } from '../commands.ts'
+import { refused, type MetadataApplied, type Problem } from '../outcomes.ts'
+import type { Tables } from '../tables/tables.ts'
+import type { AccessTable } from '../tables/access-table.ts'
 import { deleteIssuer, putIssuer } from './issuer-commands.ts'
 
 /** A command that a client can request. */

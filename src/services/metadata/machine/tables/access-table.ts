@@ -1,7 +1,7 @@
-import type { Credentials } from '../../access/authenticator.ts'
-import type { Issuer } from '../../access/issuers.ts'
-import type { Key } from '../../access/keys.ts'
-import { ANONYMOUS } from '../../access/principal.ts'
+import type { Credentials } from '../../../access/authenticator.ts'
+import type { Issuer } from '../../../access/issuers.ts'
+import type { Key } from '../../../access/keys.ts'
+import { ANONYMOUS } from '../../../access/principal.ts'
 
 /** The entry of callers without credentials, until an administrator alters it. */
 const DEFAULT_ANONYMOUS: Key = {

@@ -1,11 +1,11 @@
-import type { LevelRange } from '../../../base/feature-level.ts'
-import { BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../base/ids.ts'
-import type { BrokerInfo, Member } from '../../../base/topic.ts'
-import type { CommandOf } from './commands.ts'
-import { sameBroker, unknownBroker } from './metadata-checks.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied } from './outcomes.ts'
-import { onOtherStores } from './store-replacement.ts'
-import type { Tables } from './tables.ts'
+import type { LevelRange } from '../../../../base/feature-level.ts'
+import { BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../../base/ids.ts'
+import type { BrokerInfo, Member } from '../../../../base/topic.ts'
+import type { CommandOf } from '../commands.ts'
+import { sameBroker, unknownBroker } from '../metadata-checks.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied } from '../outcomes.ts'
+import { onOtherStores } from '../store-replacement.ts'
+import type { Tables } from '../tables/tables.ts'
 
 export function levelsOf(broker: BrokerInfo): LevelRange {
   return broker.levels ?? { min: 1, max: 1 }
