@@ -1,7 +1,7 @@
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
 import type { GroupService } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
-import { RECOVERED_GROUPS_MAX } from '../../services/metadata/machine/commands.ts'
+import { RECOVERED_GROUPS_MAX } from '../../services/metadata/machine/commands/replacement-commands.ts'
 import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Hosting } from '../../replication/hosting/hosting.ts'
 import { sleep } from '../../base/time/clock.ts'

@@ -4,9 +4,9 @@ import { isLeaderless, SynodError } from '../../base/errors.ts'
 import type { Router } from '../../replication/routing/router.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import type { BrokerInfo } from '../../base/topic.ts'
-import type { Controller } from './controller.ts'
+import type { Controller, ControllerRequest, ControllerResponse } from './controller.ts'
+import { definitionFor } from './machine/commands.ts'
 import type { MetadataGroup } from './machine/metadata-group.ts'
-import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 
 const CONTROLLER_TIMEOUT_MS = 6_000
 /** How long a reply waits for this broker to apply the controller's decision. */
@@ -17,15 +17,15 @@ export class ControllerCalls {
   /** Returns a unique id, by which the controller detects a retry. */
   readonly newRequestId: () => string
   readonly #group: MetadataGroup
-  readonly #request: Call<ControllerRequest, ControllerAnswer>
-  readonly #introduction: Call<ControllerRequest, ControllerAnswer>
+  readonly #request: Call<ControllerRequest, ControllerResponse>
+  readonly #introduction: Call<ControllerRequest, ControllerResponse>
   readonly #router: Router
 
   constructor(group: MetadataGroup, controller: Controller, router: Router, newId: () => string) {
     this.newRequestId = newId
     this.#group = group
     this.#router = router
-    const shape = { request: json<ControllerRequest>(), reply: json<ControllerAnswer>(), effect: effectOf }
+    const shape = { request: json<ControllerRequest>(), reply: json<ControllerResponse>(), effect: effectOf }
     this.#request = router.calls.define({
       ...shape,
       name: 'controller',
@@ -39,12 +39,12 @@ export class ControllerCalls {
   }
 
   /** Resolves when this broker has applied the change too, so that its next request sees it. */
-  async change(request: ControllerRequest): Promise<ControllerAnswer> {
+  async change(request: ControllerRequest): Promise<ControllerResponse> {
     return this.#learned(await this.#ask(request))
   }
 
   /** Like `change`, but does not wait for this broker to apply it. */
-  commit(request: ControllerRequest): Promise<ControllerAnswer> {
+  commit(request: ControllerRequest): Promise<ControllerResponse> {
     return this.#ask(request)
   }
 
@@ -70,7 +70,7 @@ export class ControllerCalls {
    * Like `change`, for a broker that the cluster does not know. Such a broker gets no heartbeats, so it tries every
    * voter that it knows, alive or not. The voter forwards the request, because the controller may be a newer broker.
    */
-  async #introduce(request: ControllerRequest): Promise<ControllerAnswer> {
+  async #introduce(request: ControllerRequest): Promise<ControllerResponse> {
     const { calls } = this.#router
     const context = { group: CONTROLLER_GROUP, timeoutMs: CONTROLLER_TIMEOUT_MS }
     let reason: unknown
@@ -86,9 +86,9 @@ export class ControllerCalls {
     throw new SynodError('no-leader', 'This broker cannot reach a controller yet.', { cause: reason })
   }
 
-  async #learned(answer: ControllerAnswer): Promise<ControllerAnswer> {
+  async #learned(response: ControllerResponse): Promise<ControllerResponse> {
     try {
-      await this.#group.reached(answer.slot, LEARN_TIMEOUT_MS)
+      await this.#group.reached(response.slot, LEARN_TIMEOUT_MS)
     } catch (error) {
       // The command is committed, so this must never be reported as a failure.
       throw new SynodError(
@@ -101,7 +101,7 @@ export class ControllerCalls {
         },
       )
     }
-    return answer
+    return response
   }
 
   /** Waits until this broker has applied all that the controller had committed at the time of the call. */
@@ -113,23 +113,12 @@ export class ControllerCalls {
     this.#ask({ kind: 'position' }).then(({ slot }) => this.#group.reached(slot, LEARN_TIMEOUT_MS)),
   )
 
-  #ask(request: ControllerRequest): Promise<ControllerAnswer> {
+  #ask(request: ControllerRequest): Promise<ControllerResponse> {
     const routed = { group: CONTROLLER_GROUP, replicas: this.#group.voters }
     return this.#router.atLeader(routed, this.#request, request, CONTROLLER_TIMEOUT_MS)
   }
 }
 
-/** A repeated delete could hit a new topic of the same name. A repeated change of credentials could undo a revocation. */
-const NOT_IDEMPOTENT: readonly ControllerRequest['kind'][] = [
-  'deleteTopic',
-  'createKey',
-  'alterKey',
-  'revokeKey',
-  'putIssuer',
-  'deleteIssuer',
-]
-
-function effectOf({ kind }: ControllerRequest): CallEffect {
-  if (kind === 'position') return 'read-only'
-  return NOT_IDEMPOTENT.includes(kind) ? 'not-idempotent' : 'idempotent'
+function effectOf(request: ControllerRequest): CallEffect {
+  return request.kind === 'position' ? 'read-only' : definitionFor(request).effect!
 }

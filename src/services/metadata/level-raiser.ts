@@ -1,20 +1,6 @@
 import type { BrokerId } from '../../base/ids.ts'
-import { SynodError } from '../../base/errors.ts'
-import { commonLevel, levelsOf } from './machine/commands/cluster-commands.ts'
-import type { Command } from './machine/commands.ts'
+import { commonLevel } from './machine/commands/cluster-commands.ts'
 import type { Metadata } from './machine/metadata.ts'
-
-/** The command that raises the feature level as far as all brokers allow. Error: 'upgrade-unfinished'. */
-export function finishUpgrade(metadata: Metadata, voters: readonly BrokerId[]): Command {
-  const unregistered = voters.find((voter) => metadata.broker(voter) === undefined)
-  if (unregistered !== undefined)
-    throw new SynodError('upgrade-unfinished', `Broker ${unregistered} has not registered its version yet.`)
-  const brokers = metadata.brokers()
-  const common = commonLevel(brokers)
-  // If only some brokers were upgraded, request their level: the rejection then names the others.
-  const level = common > metadata.level ? common : Math.max(...brokers.map((broker) => levelsOf(broker).max))
-  return { kind: 'raiseLevel', level }
-}
 
 /** Decides when the controller raises the feature level automatically (docs/upgrades.md). */
 export class LevelRaiser {

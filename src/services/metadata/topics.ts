@@ -156,7 +156,7 @@ export class TopicDirectory {
       config: spec.config,
       by,
     })
-    return { topic: this.#mustFind(name, topicId), created }
+    return { topic: this.#mustFind(name, topicId), created: created === true }
   }
 
   /** Compares the id, because the name may belong to a newer topic by now. */

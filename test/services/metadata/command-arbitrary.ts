@@ -1,11 +1,13 @@
 import fc from 'fast-check'
-import { brokerId, groupId, storeId, type BrokerId } from '../../../src/base/ids.ts'
+import { brokerId, groupId, slot, storeId, type BrokerId } from '../../../src/base/ids.ts'
 import type { BrokerInfo, Member, PartitionPlacement } from '../../../src/base/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../../src/base/topic-settings.ts'
 import { ENTRY_KIND, type Entry } from '../../../src/consensus/paxos/state.ts'
-import { encodeCommand } from '../../../src/services/metadata/machine/command-codec.ts'
-import type { CommandOf, Command, OperationSpec } from '../../../src/services/metadata/machine/commands.ts'
+import { encodeCommand } from '../../../src/services/metadata/machine/commands.ts'
+import type { CommandOf, MetadataCommand } from '../../../src/services/metadata/machine/commands.ts'
+import type { OperationSpec } from '../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
+import type { Row } from '../../../src/replication/replica/state-machine.ts'
 import { entryAt, noopAt } from '../../replication/entries.ts'
 
 export const ids = (...numbers: number[]) => numbers.map(brokerId)
@@ -65,7 +67,7 @@ export function createTopic(making: TopicMaking): CommandOf<'createTopic'> {
   }
 }
 
-export function commandAt(at: number, command: Command): Entry {
+export function commandAt(at: number, command: MetadataCommand): Entry {
   return entryAt(at, ENTRY_KIND.DATA, encodeCommand(command))
 }
 
@@ -84,7 +86,7 @@ const replicas = fc.constantFrom<readonly number[]>(
 ) as fc.Arbitrary<readonly BrokerId[]>
 const partitions = fc.array(replicas, { minLength: 1, maxLength: 3 })
 const change = fc.record(
-  { maxLagMs: fc.constantFrom(50, 200), minInSync: fc.constantFrom(2, null), closed: fc.boolean() },
+  { maxLagMs: fc.constantFrom(200, 500), minInSync: fc.constantFrom(1, 2, null), closed: fc.boolean() },
   { requiredKeys: [] },
 )
 
@@ -113,7 +115,7 @@ const wishArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
 )
 
 /** Operations and their steps in any order: most of them come too late or too early. */
-const operationArbitrary: fc.Arbitrary<Command> = fc.oneof(
+const operationArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
   weighted(
     4,
     fc.record({
@@ -154,8 +156,8 @@ const operationArbitrary: fc.Arbitrary<Command> = fc.oneof(
 )
 
 /** Commands on few names, so that they collide. Some are invalid. */
-export const commandArbitrary: fc.Arbitrary<Command> = fc.oneof(
-  weighted(1, fc.constant<Command>({ kind: 'formCluster', clusterId: 'c' })),
+export const commandArbitrary: fc.Arbitrary<MetadataCommand> = fc.oneof(
+  weighted(1, fc.constant<MetadataCommand>({ kind: 'formCluster', clusterId: 'c' })),
   weighted(
     3,
     fc
@@ -203,13 +205,13 @@ export const metadataLogArbitrary: fc.Arbitrary<readonly Entry[]> = fc
   })
   .map((steps) => [...formed(3), ...steps].map((step, index) => entryOf(step, index + 1)))
 
-function entryOf(step: Command | string, at: number): Entry {
+function entryOf(step: MetadataCommand | string, at: number): Entry {
   if (step === 'noop') return noopAt(at)
   return typeof step === 'string' ? entryAt(at, ENTRY_KIND.DATA, Buffer.from(step)) : commandAt(at, step)
 }
 
 /** The commands that every cluster begins with. */
-export function formed(brokerCount: number): Command[] {
+export function formed(brokerCount: number): MetadataCommand[] {
   const registered = Array.from({ length: brokerCount }, (_, index) => brokerInfo(index + 1))
   return [
     { kind: 'formCluster', clusterId: 'c' },
@@ -220,7 +222,13 @@ export function formed(brokerCount: number): Command[] {
 /** The metadata of a cluster of brokers 1 to `brokerCount`. `run` applies a command at the next slot. */
 export function formedMetadata(brokerCount = 3) {
   const metadata = new Metadata()
-  const run = (command: Command) => metadata.apply(commandAt(metadata.appliedSlot + 1, command))
+  const run = (command: MetadataCommand) => metadata.apply(commandAt(metadata.appliedSlot + 1, command))
   for (const command of formed(brokerCount)) run(command)
   return { metadata, run }
+}
+
+export function restoreFrom(rows: readonly Row[], appliedSlot = 0): Metadata {
+  const metadata = new Metadata()
+  metadata.restore(rows, { slot: slot(appliedSlot), nextOffset: 0, lastAppendedAtMs: 0 })
+  return metadata
 }

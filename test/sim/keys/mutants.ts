@@ -14,8 +14,7 @@ export const KEY_MUTANTS: readonly BrokersMutant[] = [
     install: wrapping(
       MetadataGroup,
       'submit',
-      (submit) => (command, timeoutMs) =>
-        submit('by' in command ? { ...command, by: undefined } : command, timeoutMs),
+      (submit) => (command, timeoutMs) => submit({ ...command, by: undefined }, timeoutMs),
     ),
   },
   {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import type { Command } from '../../../src/services/metadata/machine/commands.ts'
-import { decodeCommand, encodeProposal } from '../../../src/services/metadata/machine/command-codec.ts'
+import type { MetadataCommand } from '../../../src/services/metadata/machine/commands.ts'
+import { decodeCommand, encodeProposal } from '../../../src/services/metadata/machine/commands.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { RecordMachine } from '../../../src/services/log/records/record-machine.ts'
 import { DEFAULT_TOPIC_CONFIG, TOPIC_SETTINGS } from '../../../src/base/topic-settings.ts'
@@ -13,11 +13,11 @@ import { TestCluster } from '../../support/cluster.ts'
 function replay(...commands: object[]): Metadata {
   const metadata = new Metadata()
   for (const command of [...formed(3), ...commands])
-    metadata.apply(commandAt(metadata.appliedSlot + 1, command as Command))
+    metadata.apply(commandAt(metadata.appliedSlot + 1, command as MetadataCommand))
   return metadata
 }
 
-const withConfig = (config: object) => ({ ...createTopic({ name: 'a' }), config }) as Command
+const withConfig = (config: object) => ({ ...createTopic({ name: 'a' }), config }) as MetadataCommand
 
 test('a command from before a setting existed gets its default, so later topics keep their ids', () => {
   const metadata = replay(
@@ -30,7 +30,7 @@ test('a command from before a setting existed gets its default, so later topics 
 
 test('a command of a newer version is never skipped', () => {
   const newer = {
-    renameTopic: { kind: 'renameTopic' } as unknown as Command,
+    renameTopic: { kind: 'renameTopic' } as unknown as MetadataCommand,
     'createTopic.config.colour': withConfig({ colour: 'red' }),
     'createTopic.config.cleanup': withConfig({ cleanup: 'shred' }),
   }
@@ -52,10 +52,45 @@ test('the controller does not propose a command that it could not apply', async 
   assert.equal((await cluster.topic()).id, 't1')
 })
 
+test('the controller takes the requests of commit e0c1003c, and responds with the fields that it reads', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const ask = async (request: object) => {
+    const response = await cluster.finish(cluster.broker(1).serve('controller', 0, request))
+    const { slot, ...result } = response as { slot: unknown }
+    assert.equal(typeof slot, 'number')
+    return result
+  }
+  const topic = { name: 'a', requestId: 'r1', partitions: null, config: {} }
+  const create = { kind: 'createTopic', ...topic, replicationFactor: null }
+  const alter = { kind: 'alterTopic', ...topic, requestId: 'r3', partitions: 2, ifRevision: null }
+  const wish = { kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target: [1] }
+  const key = { id: 'KijqdREQEUr1', hash: 'h'.repeat(43), name: 'k', grants: [], limits: {}, createdAtMs: 1 }
+  const issuer = { kind: 'certificate', name: 'corp', version: 'v1', rules: [], blocked: [] }
+  for (const [request, result] of [
+    [{ kind: 'position' }, {}],
+    [create, { created: true, topicId: 't1' }],
+    [
+      { ...create, requestId: 'r2' },
+      { created: false, topicId: 't1' },
+    ],
+    [alter, { topicId: 't1' }],
+    [{ kind: 'startOperation', requestId: 'r4', wish }, { operation: 'op1' }],
+    [{ kind: 'deleteTopic', name: 'a', ifRevision: null }, { topicId: 't1' }],
+    [{ kind: 'finishUpgrade' }, {}],
+    [{ kind: 'createKey', key }, { key: { ...key, revision: 1 } }],
+    [
+      { kind: 'putIssuer', issuer },
+      { created: true, issuer },
+    ],
+  ] as const)
+    assert.deepEqual(await ask(request), result)
+  await assert.rejects(ask({ kind: 'renameTopic' }), { code: 'malformed-request' })
+})
+
 test('below its level, a setting is omitted if it has its default and rejected otherwise', (t) => {
   Object.assign(TOPIC_SETTINGS.closed, { level: 2 })
   t.after(() => Object.assign(TOPIC_SETTINGS.closed, { level: 1 }))
-  const commands = (closed: boolean): Command[] => [
+  const commands = (closed: boolean): MetadataCommand[] => [
     createTopic({ name: 'a', config: { closed } }),
     { kind: 'alterTopic', name: 'a', requestId: 'r', config: { closed } },
   ]
@@ -63,7 +98,7 @@ test('below its level, a setting is omitted if it has its default and rejected o
     assert.doesNotMatch(Buffer.from(encodeProposal(command, 1)).toString(), /closed/)
   for (const command of commands(true)) {
     assert.throws(() => encodeProposal(command, 1), { code: 'upgrade-unfinished' })
-    assert.deepEqual(decodeCommand(encodeProposal(command, 2), 2), command)
+    assert.deepEqual(decodeCommand(encodeProposal(command, 2)), command)
   }
 })
 

@@ -4,16 +4,18 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 
 import { COMMANDS } from '../../../src/services/metadata/machine/commands.ts'
-import { decodeRow } from '../../../src/services/metadata/machine/metadata-codec.ts'
+import { restoreFrom } from '../../services/metadata/command-arbitrary.ts'
 import { replaySteps, SAMPLE_LOG, type Step } from './metadata-log.ts'
 import { RECORDINGS } from './recording.ts'
 
 /** The rows as this version reads them, with defaults for newer fields. */
 function decoded({ rows }: Step): unknown[] {
-  return rows.map(([key, value]) => [
-    key,
-    value && decodeRow({ key: Buffer.from(key, 'hex'), value: Buffer.from(JSON.stringify(value)) }),
-  ])
+  return rows.map(([hex, value]) => {
+    if (value === null) return [hex]
+    const row = { key: Buffer.from(hex, 'hex'), value: Buffer.from(JSON.stringify(value)) }
+    const [read] = restoreFrom([row]).allRows()
+    return [hex, JSON.parse(Buffer.from(read!.value!).toString())]
+  })
 }
 
 const logs = readdirSync(RECORDINGS).filter((file) => file.endsWith('.ndjson'))

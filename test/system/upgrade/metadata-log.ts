@@ -1,4 +1,4 @@
-import type { Command } from '../../../src/services/metadata/machine/commands.ts'
+import type { MetadataCommand } from '../../../src/services/metadata/machine/commands.ts'
 import { Metadata } from '../../../src/services/metadata/machine/metadata.ts'
 import { SUPPORTED_LEVELS } from '../../../src/base/feature-level.ts'
 import { brokerInfo, commandAt, createTopic, formed } from '../../services/metadata/command-arbitrary.ts'
@@ -83,15 +83,15 @@ export const SAMPLE_LOG = [
     id: KEY.id,
     by: { principal: 'jwt:corp/ada', issuer: { name: 'corp', version: 'v1' } },
   },
-] as readonly Command[]
+] as readonly MetadataCommand[]
 
 /** A command with the rows that it changed: the key in hex, and the value or null for a deletion. */
 export interface Step {
-  readonly command: Command
+  readonly command: MetadataCommand
   readonly rows: readonly (readonly [string, unknown])[]
 }
 
-export function replaySteps(log: readonly Command[], metadata = new Metadata()): Step[] {
+export function replaySteps(log: readonly MetadataCommand[], metadata = new Metadata()): Step[] {
   return log.map((command, index) => {
     metadata.apply(commandAt(index + 1, command))
     const rows = metadata

@@ -117,7 +117,8 @@ export class ChangeRecorder {
     const { metadata } = this.#parts.group
     const before = this.#runningOperations
     this.#runningOperations = metadata.runningOperations().map(({ id }) => id)
-    const named = outcome.kind === 'operation' ? [outcome.operation.id] : []
+    const named =
+      outcome.kind === 'done' && outcome.result.operation !== undefined ? [outcome.result.operation] : []
     for (const id of new Set([...before, ...this.#runningOperations, ...named])) {
       const operation = metadata.operation(id)
       if (operation === undefined || (operation.state === 'running' && before.includes(id))) continue

@@ -71,8 +71,8 @@ export class KeyTable extends StateTable<KeyState> {
   }
 
   /** The key's state for a batch appended at `atMs`. An expired key is unknown, even if it has not been removed yet. */
-  get(key: string, atMs: number): KeyState | undefined {
-    const state = this.states.get(key)
+  find(key: string, atMs: number): KeyState | undefined {
+    const state = this.get(key)
     return state !== undefined && this.#remembers(state, atMs) ? state : undefined
   }
 
@@ -84,7 +84,7 @@ export class KeyTable extends StateTable<KeyState> {
   /** Called with the append time of each DATA entry. */
   forgetAged(atMs: number): void {
     let left = AGED_KEYS_PER_APPLY_MAX
-    for (const [key, state] of this.states) {
+    for (const [key, state] of this.entries) {
       if (left-- === 0 || this.#remembers(state, atMs)) return
       this.delete(key)
     }

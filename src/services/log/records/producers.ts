@@ -138,10 +138,6 @@ export class ProducerTable extends StateTable<ProducerState> {
       slotOf: (state) => state.lastSlot,
     })
   }
-
-  get(id: string): ProducerState | undefined {
-    return this.states.get(id)
-  }
 }
 
 const STATE_BYTES = 17

@@ -80,7 +80,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   }
 
   key(key: string, atMs: number): KeyState | undefined {
-    return this.#keys.get(key, atMs)
+    return this.#keys.find(key, atMs)
   }
 
   apply(entry: Entry): AppliedBatch {

@@ -15,7 +15,7 @@ import type { Logger } from '../../../base/observability/logger.ts'
 import { json, type Call } from '../../../replication/routing/call.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
-import type { AccessRequest } from '../requests.ts'
+import type { CommandRequest } from '../machine/commands.ts'
 import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
 import { TicketService } from './ticket-service.ts'
 
@@ -229,12 +229,12 @@ export class AccessService implements Access {
     return this.#changeIssuer({ kind: 'deleteIssuer', name, ifVersion, by })
   }
 
-  async #changeIssuer(request: AccessRequest): ReturnType<Access['putIssuer']> {
+  async #changeIssuer(request: CommandRequest): ReturnType<Access['putIssuer']> {
     const { issuer, created, slot } = await this.#options.controller.commit(request)
-    return { value: issuer!, isNew: created, brokersBehind: await this.#propagate(slot) }
+    return { value: issuer!, isNew: created === true, brokersBehind: await this.#propagate(slot) }
   }
 
-  async #changeKey(request: AccessRequest): Promise<Propagated<Key>> {
+  async #changeKey(request: CommandRequest): Promise<Propagated<Key>> {
     const { key, slot } = await this.#options.controller.commit(request)
     return { value: key!, brokersBehind: await this.#propagate(slot) }
   }

@@ -1,223 +1,174 @@
-import { z } from 'zod'
-import { GRANT, GRANTS_MAX } from '../../access/grants.ts'
-import { KEY_ID } from '../../access/keys.ts'
-import { KEY_NAME } from '../../access/principal.ts'
-import type { FeatureLevel } from '../../../base/feature-level.ts'
-import { brokerId, CLUSTER_NAME, GROUP_ID_MAX, groupId, storeId } from '../../../base/ids.ts'
-import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../../base/topic.ts'
-import { issuerName, issuerSchema, issuerVersion } from '../access/issuer-schema.ts'
-import { isTopicName } from './topic-config.ts'
+import { ANONYMOUS, CLUSTER_SECRET, type Author } from '../../access/principal.ts'
+import { permits, type Requirement } from '../../access/requirements.ts'
+import { asBuffer } from '../../../base/codec/bytes.ts'
+import { configError, requireLevel, SynodError } from '../../../base/errors.ts'
+import { unknownFeature, type FeatureLevel } from '../../../base/feature-level.ts'
+import { invariant } from '../../../base/invariant.ts'
+import { topicSettings } from '../../../base/topic-settings.ts'
+import { CLUSTER_COMMANDS } from './commands/cluster-commands.ts'
+import type { CommandDefinition } from './commands/definition.ts'
+import { ISSUER_COMMANDS } from './commands/issuer-commands.ts'
+import { KEY_COMMANDS } from './commands/key-commands.ts'
+import { MOVE_COMMANDS } from './commands/move-commands.ts'
+import { OPERATION_COMMANDS } from './commands/operation-commands.ts'
+import { REPLACEMENT_COMMANDS } from './commands/replacement-commands.ts'
+import { TOPIC_COMMANDS } from './commands/topic-commands.ts'
+import { rejectWith, type CommandProblem, type MetadataApplied } from './outcomes.ts'
+import type { AccessTable } from './tables/access-table.ts'
+import type { Tables } from './tables/tables.ts'
 
-export const PARTITIONS_PER_CLUSTER_MAX = 20_000
-export const REPLICATION_FACTOR_MAX = 7
-/** The most groups in one `recoverUnsafely` command. */
-export const RECOVERED_GROUPS_MAX = 1_000
-/** From this level on, partitions remember their replication factor, and operations restore and rebalance replicas. */
-export const REPLICATION_FACTOR_LEVEL: FeatureLevel = 2
+export const COMMAND_BYTES_MAX = 256 * 1024
+const ACCESS_LEVEL: FeatureLevel = 2
 
-const whole = z.int().min(0)
-const level = z.int().min(1)
-const broker = z.int().min(1).max(0xffff).transform(brokerId)
-const group = z.int().min(1).max(GROUP_ID_MAX).transform(groupId)
-const storeText = z.string().regex(/^[0-9a-f]{32}$/)
-const store = storeText.transform(storeId)
-const operation = z.string().regex(/^op\d{1,10}$/)
-const name = z.string().refine(isTopicName)
-/** Keeps a late command from affecting a newer topic of the same name. */
-const topicId = z.string().min(1).max(32)
-/** Makes a command idempotent: a second copy returns the outcome of the first. */
-const requestId = z.string().min(1).max(64)
-/** The first replica is the preferred leader. */
-const replicas = z.array(broker).min(1).max(REPLICATION_FACTOR_MAX).readonly()
-/** The partitions remember how many replicas they had. From `REPLICATION_FACTOR_LEVEL` on. */
-const keepsFactor = z.literal(true).optional()
-const partitions = z.array(replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readonly()
+const ACCESS_COMMANDS = [...KEY_COMMANDS, ...ISSUER_COMMANDS]
+export const COMMANDS = [
+  ...CLUSTER_COMMANDS,
+  ...TOPIC_COMMANDS,
+  ...OPERATION_COMMANDS,
+  ...MOVE_COMMANDS,
+  ...REPLACEMENT_COMMANDS,
+  ...ACCESS_COMMANDS,
+]
 
-/** Set if a client requested the command. See `authorProblem`. */
-const by = z
-  .strictObject({
-    principal: z.string().max(512),
-    keyId: z.string().max(64).optional(),
-    issuer: z.strictObject({ name: issuerName, version: issuerVersion }).optional(),
-    partitionsMax: whole.optional(),
-  })
-  .optional()
-const keyId = z.string().regex(KEY_ID)
-const keyName = z.string().regex(KEY_NAME)
-const grants = z.array(z.string().regex(GRANT)).max(GRANTS_MAX).readonly()
+/** What the metadata's log stores. */
+export type MetadataCommand = Parameters<(typeof COMMANDS)[number]['apply']>[0]
+export type CommandOf<Kind extends MetadataCommand['kind']> = Extract<MetadataCommand, { kind: Kind }>
+/** What a broker sends to the controller, as JSON, to have a command proposed. */
+export type CommandRequest = Parameters<(typeof COMMANDS)[number]['prepare']>[0]
 
-function limits<Value extends z.ZodType>(value: Value) {
-  const rates = { requestsPerSecond: value, produceBytesPerSecond: value, readBytesPerSecond: value }
-  return z.strictObject({ ...rates, streams: value, partitions: value }).partial()
+type Definition = CommandDefinition<MetadataCommand, CommandRequest>
+
+function definitionOf(kind: string): Definition | undefined {
+  return COMMANDS.find((definition) => definition.kind === kind)
 }
 
-/** Checks only types. topic-config.ts checks the bounds, with messages for users. */
-const configChange = z
-  .strictObject(
-    topicSettings.map<{ [Name in keyof TopicConfig]: z.ZodType<TopicConfig[Name]> }>((setting) => {
-      if (setting.kind === 'flag') return z.boolean()
-      if (setting.kind === 'word') return z.enum(setting.words)
-      return setting.nullMeans === undefined ? whole : whole.nullable()
-    }),
-  )
-  .partial()
+/** Error: 'malformed-request' for a request that only a newer version knows. */
+export function definitionFor({ kind }: CommandRequest): Definition {
+  const found = COMMANDS.find(({ requestKind }) => requestKind === kind)
+  if (found === undefined) throw notAccepted(`the request '${kind}'`)
+  return found
+}
 
-const operationSpec = z.discriminatedUnion('kind', [
-  z.strictObject({
-    kind: z.literal('move-replicas'),
-    topic: z.string().max(249),
-    topicId,
-    partition: whole,
-    target: replicas,
-  }),
-  z.strictObject({ kind: z.literal('drain-broker'), broker }),
-  z.strictObject({ kind: z.literal('remove-broker'), broker, isForced: z.boolean() }),
-  z.strictObject({ kind: z.literal('repair-broker'), broker }),
-  z.strictObject({ kind: z.literal('replace-store'), broker, store }),
-  // From `REPLICATION_FACTOR_LEVEL` on. `steps` is the number of partitions in the controller's plan.
-  z.strictObject({ kind: z.literal('restore-replicas'), steps: whole }),
-  z.strictObject({ kind: z.literal('rebalance'), steps: whole }),
-])
-
-function command<Kind extends string, Fields extends z.ZodRawShape>(
-  kind: Kind,
-  level: FeatureLevel,
-  fields: Fields,
-) {
-  return { kind, level, schema: z.strictObject({ kind: z.literal(kind), ...fields }) }
+/** A command is stored as one JSON object, the body of a DATA entry. */
+export function encodeCommand(command: MetadataCommand): Uint8Array {
+  const body = Buffer.from(JSON.stringify(command))
+  invariant(body.length <= COMMAND_BYTES_MAX, 'A command fits the size limit.', body.length)
+  return body
 }
 
 /**
- * Every command of the metadata, with the feature level that introduced it. Commands are stored: never rename a field,
- * and make new fields optional.
+ * Encodes a command so that every broker that supports `level` can apply it. All proposals pass through here.
+ * Errors: 'upgrade-unfinished', 'invalid-config', 'malformed-request'.
  */
-export const COMMANDS = [
-  // The first command. The level rises to the highest common one as soon as all founders have registered.
-  command('formCluster', 1, {
-    clusterId: z.string().min(1).max(64),
-    level: level.optional(),
-    founders: replicas.optional(),
-  }),
-  command('raiseLevel', 1, { level, by }),
-  command('renameCluster', 2, { name: z.string().regex(CLUSTER_NAME), by }),
-  // Sent at every start of a broker.
-  command('registerBroker', 1, {
-    broker: z.strictObject({
-      id: broker,
-      store: storeText,
-      publicUrl: z.string().max(2_048),
-      internalHost: z.string().min(1).max(255),
-      internalPort: z.int().min(1).max(65_535),
-      failureDomain: z.string().max(255),
-      version: z.string().max(64),
-      levels: z.strictObject({ min: level, max: level }).optional(),
-    }),
-  }),
-  // Requests that `store` take over the votes of the broker's lost store.
-  command('replaceStore', 1, { broker, store: storeText }),
-  // Lets a drained broker receive replicas again.
-  command('activateBroker', 1, { broker, by }),
+export function encodeProposal(proposed: MetadataCommand, level: number): Uint8Array {
+  // No key can exist below this level, so there is no author to check.
+  const command = level < ACCESS_LEVEL ? { ...proposed, by: undefined } : proposed
+  const invalid = invalidSetting(command)
+  if (invalid !== undefined) throw configError(invalid)
+  // A newer broker may forward a request that this version cannot read. In the log, it would stop this broker.
+  const read = readCommand(encodeCommand(command))
+  if (typeof read !== 'object') throw notAccepted(read ?? 'this command')
+  const definition = definitionOf(command.kind)!
+  requireLevel(level, definition.level, `The command ${command.kind}`)
+  return encodeCommand(definition.atLevel(command, level))
+}
 
-  command('createTopic', 1, {
-    name,
-    requestId,
-    createdAtMs: whole,
-    partitions,
-    // Complete, except for settings above the feature level at which the command was proposed.
-    config: configChange.transform((given) => topicSettings.merge(DEFAULT_TOPIC_CONFIG, given)),
-    // If the topic exists, only the values that the client specified are compared.
-    asked: z.strictObject({
-      partitions: whole.optional(),
-      replicationFactor: whole.optional(),
-      config: configChange,
-    }),
-    by,
-  }),
-  command('alterTopic', 1, {
-    name,
-    requestId,
-    ifRevision: whole.optional(),
-    config: configChange.optional(),
-    // Applies only if the topic has exactly `after` partitions.
-    addPartitions: z.strictObject({ after: whole, replicas: partitions }).optional(),
-    by,
-  }),
-  command('deleteTopic', 1, { name, ifRevision: whole.optional(), topicId: topicId.optional(), by }),
+/**
+ * Returns undefined for a body that no version accepts, which all brokers skip alike. Throws IncompatibleVersionError
+ * if a newer version may have written it: a broker that skipped such a command would assign other ids than its peers.
+ */
+export function decodeCommand(body: Uint8Array): MetadataCommand | undefined {
+  const read = readCommand(body)
+  if (typeof read === 'string') throw unknownFeature(read)
+  return read
+}
 
-  command('startOperation', 1, { requestId, startedAtMs: whole, wish: operationSpec, by }),
-  // Starts to move one partition for an operation that plans its own moves, if the partition is still in `configuration`.
-  command('changeReplicas', 1, { operation, group, configuration: whole, target: replicas, keepsFactor }),
-  // Gives up a move whose new broker is down, so that another broker can be chosen. With `reverts`, also one that is
-  // switching, from `REPLICATION_FACTOR_LEVEL` on.
-  command('abandonChange', 1, { operation, group, reverts: z.literal(true).optional() }),
-  // The new replicas have caught up. From now on the controller may ask the leader to reconfigure.
-  command('switchReplicas', 1, { operation, group }),
-  // A leader was elected in configuration `number`.
-  command('recordConfiguration', 1, {
-    group,
-    number: whole,
-    replicas,
-    // In the order of `replicas`. Older commands omit it and mean the registered stores.
-    stores: z.array(store).max(REPLICATION_FACTOR_MAX).readonly().optional(),
-    atMs: whole,
-  }),
-  command('cancelOperation', 1, { operation, atMs: whole, by }),
-  command('endOperation', 1, {
-    operation,
-    state: z.enum(['done', 'failed']),
-    problem: z.string().max(1_000).optional(),
-    atMs: whole,
-  }),
-  // Records the groups in which an operator made `broker` the only voter. A recovery can take several commands with one
-  // `requestId`.
-  command('recoverUnsafely', 1, {
-    requestId,
-    broker,
-    store,
-    groups: z
-      .array(z.strictObject({ group, configuration: whole }))
-      .max(RECOVERED_GROUPS_MAX)
-      .readonly(),
-    groupCount: whole,
-    note: z.string().max(1_000),
-    isLast: z.boolean(),
-    keepsFactor,
-    atMs: whole,
-  }),
+/** Error: IncompatibleVersionError. */
+export function applyCommand(body: Uint8Array, tables: Tables): MetadataApplied {
+  const command = decodeCommand(body)
+  if (command === undefined)
+    return rejectWith({ code: 'malformed-request', detail: 'The entry is not a command.' })
+  if (tables.cluster.clusterId === '' && command.kind !== 'formCluster')
+    return rejectWith({ code: 'internal', detail: 'The cluster is not formed yet.' })
+  const problem = authorProblem(command, tables.access)
+  return problem === undefined ? definitionOf(command.kind)!.apply(command, tables) : rejectWith(problem)
+}
 
-  command('createKey', 2, {
-    key: z.strictObject({
-      id: keyId,
-      hash: z.string().length(43),
-      name: keyName,
-      grants,
-      limits: limits(whole),
-      expiresAtMs: whole.optional(),
-      createdAtMs: whole,
-    }),
-    by,
-  }),
-  command('alterKey', 2, {
-    id: keyId,
-    ifRevision: whole.optional(),
-    change: z
-      .strictObject({
-        name: keyName,
-        grants,
-        limits: limits(whole.nullable()),
-        expiresAtMs: whole.nullable(),
-      })
-      .partial(),
-    by,
-  }),
-  command('revokeKey', 2, { id: keyId, ifRevision: whole.optional(), by }),
-  command('putIssuer', 2, { issuer: issuerSchema(limits(whole)), ifVersion: issuerVersion.optional(), by }),
-  command('deleteIssuer', 2, { name: issuerName, ifVersion: issuerVersion.optional(), by }),
-] as const
+/** Whether a stored command may change keys or issuers. It is not validated. */
+export function changesAccess(body: Uint8Array): boolean {
+  const kind = parseJson(body)?.kind
+  return ACCESS_COMMANDS.some((definition) => definition.kind === kind)
+}
 
-export type Command = Readonly<z.output<(typeof COMMANDS)[number]['schema']>>
-export type CommandOf<Kind extends Command['kind']> = Extract<Command, { kind: Kind }>
-export type OperationSpec = Readonly<z.output<typeof operationSpec>>
-/** The replicas of each new partition. */
-export type Replicas = z.output<typeof partitions>
+/**
+ * Checks the author of a command against the keys at the command's slot. The broker that accepted the request may not
+ * have learned of a revocation yet, and a revoked administrator could otherwise create a new key through it. Commands
+ * of the brokers themselves have no author.
+ */
+export function authorProblem(command: MetadataCommand, access: AccessTable): CommandProblem | undefined {
+  const { by } = command
+  if (by === undefined) return undefined
+  const topic = 'name' in command ? command.name : undefined
+  if (isAllowed(by, definitionOf(command.kind)!.needs!, topic, access)) return undefined
+  if (by.issuer !== undefined && access.issuerTable.get(by.issuer.name) !== undefined)
+    return {
+      code: 'replica-behind',
+      detail: `The issuer '${by.issuer.name}' changed while the request was under way.`,
+      hint: 'Send the request again, so that the new rules apply.',
+    }
+  if (by.principal === ANONYMOUS)
+    return {
+      code: 'unauthenticated',
+      detail: 'The cluster has a key or an issuer by now, so the request needs credentials.',
+    }
+  return {
+    code: 'forbidden',
+    detail: 'The credentials of the request were revoked or restricted in the meantime.',
+  }
+}
+
+/** Expiry is not checked, because apply has no clock. */
+function isAllowed(
+  by: Author,
+  requirement: Requirement,
+  topic: string | undefined,
+  access: AccessTable,
+): boolean {
+  if (by.principal === CLUSTER_SECRET) return true
+  // Commands do not carry claims. The broker's decision holds as long as the rules that it used are unchanged.
+  if (by.issuer !== undefined) return access.issuerTable.get(by.issuer.name)?.version === by.issuer.version
+  if (by.keyId === undefined) return access.isEmpty
+  return permits(access.key(by.keyId)?.grants ?? [], requirement, { topic })
+}
+
+/** A string names the part that this version cannot read. */
+function readCommand(body: Uint8Array): MetadataCommand | string | undefined {
+  const parsed = parseJson(body)
+  if (typeof parsed?.kind !== 'string') return undefined
+  const { kind } = parsed
+  const checked = definitionOf(kind)?.schema.safeParse(parsed)
+  if (checked === undefined || body.length > COMMAND_BYTES_MAX) return `the command '${kind}'`
+  if (checked.success) {
+    const invalid = invalidSetting(checked.data)
+    return invalid === undefined ? checked.data : `a value of '${kind}.config.${invalid.field}'`
+  }
+  const issue = checked.error.issues[0]!
+  const key = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : []
+  return `a value of '${[kind, ...issue.path, ...key].join('.')}'`
+}
+
+function invalidSetting(command: MetadataCommand) {
+  return 'config' in command ? topicSettings.boundsProblem(command.config ?? {}) : undefined
+}
+
+function notAccepted(what: string): SynodError {
+  return new SynodError('malformed-request', `The controller does not accept ${what}.`)
+}
+
+function parseJson(body: Uint8Array): { readonly kind?: unknown } | null {
+  try {
+    return JSON.parse(asBuffer(body).toString()) as object | null
+  } catch {
+    return null
+  }
+}

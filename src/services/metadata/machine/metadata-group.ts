@@ -1,19 +1,19 @@
 import { EventEmitter } from 'node:events'
 import type { GroupStart } from '../../../replication/hosting/group-kind.ts'
 import { MachineGroup } from '../../../replication/hosting/machine-group.ts'
-import type { Clock } from '../../../base/time/clock.ts'
+import { SynodError } from '../../../base/errors.ts'
+import type { Clock, Timers } from '../../../base/time/clock.ts'
+import { Waiters } from '../../../base/time/waiters.ts'
 import type { FeatureLevel } from '../../../base/feature-level.ts'
 import { NO_SLOT, type BrokerId } from '../../../base/ids.ts'
-import { ACCESS_HANDLERS } from './commands/key-commands.ts'
-import { AppliedWaiters } from '../applied-waiters.ts'
-import { commandKind, encodeProposal } from './command-codec.ts'
-import type { Command } from './commands.ts'
+import { changesAccess, encodeProposal, type MetadataCommand } from './commands.ts'
 import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 
 /** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
 const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
 const CHECKPOINTS_LEVEL: FeatureLevel = 2
+export const WAITING_MAX = 10_000
 
 /** This broker's replica of the metadata. The broker that leads this group is the controller. */
 export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
@@ -36,7 +36,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
     this.#clock = start.host.loop.clock
     this.#onEvent = onEvent
     const { tail, damaged = [] } = start.recovered
-    const held = tail.findLast(({ body }) => Object.hasOwn(ACCESS_HANDLERS, String(commandKind(body))))
+    const held = tail.findLast(({ body }) => changesAccess(body))
     this.heldAccessSlot = Math.max(held?.slot ?? NO_SLOT, damaged.at(-1)?.slot ?? NO_SLOT)
     this.waiting.applied(start.applied.slot)
   }
@@ -55,7 +55,7 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
 
   /** Proposes a command, which only the controller can do. */
   async submit(
-    command: Command,
+    command: MetadataCommand,
     timeoutMs: number,
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
     const { result, slot } = await this.propose(encodeProposal(command, this.metadata.level), timeoutMs)
@@ -80,4 +80,32 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
     this.waiting.applied(this.replica.appliedSlot)
     if (this.metadata.level >= CHECKPOINTS_LEVEL) super.turnEnded()
   }
+}
+
+/** Requests that wait until this broker has applied the metadata log up to a slot. */
+export class AppliedWaiters {
+  readonly #waiters = new Waiters<number>({ total: { max: WAITING_MAX, error: overloaded } })
+  #applied = 0
+
+  applied(slot: number): void {
+    this.#applied = slot
+    this.#waiters.wakeThrough(slot)
+  }
+
+  /** Resolves when `slot` is applied. Errors: 'replica-behind' after `timeoutMs`, 'overloaded'. */
+  reached(slot: number, timeoutMs: number, clock: Timers): Promise<void> {
+    if (slot <= this.#applied) return Promise.resolve()
+    return this.#waiters.wait(slot, { clock, ms: timeoutMs, error: behind })
+  }
+}
+
+function overloaded(): SynodError {
+  return new SynodError('overloaded', 'Too many requests are waiting for metadata.', { retryAfterMs: 1_000 })
+}
+
+function behind(): SynodError {
+  return new SynodError('replica-behind', 'This broker has not received the latest metadata yet.', {
+    hint: 'Try again in a moment, or ask another broker.',
+    retryAfterMs: 1_000,
+  })
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { SUPPORTED_LEVELS, unsupportedLevel, type LevelRange } from '../../../base/feature-level.ts'
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type Slot, type StoreId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
@@ -10,52 +11,14 @@ import {
   type Row,
   type StateMachine,
 } from '../../../replication/replica/state-machine.ts'
-import { ACCESS_HANDLERS, authorProblem } from './commands/key-commands.ts'
-import type { AccessTable } from './tables/access-table.ts'
-import { decodeCommand } from './command-codec.ts'
-import type { Command, CommandOf } from './commands.ts'
-import {
-  brokerRow,
-  checkpointRows,
-  clusterRow,
-  decodeRow,
-  formerRequestRow,
-  issuerRow,
-  keyRow,
-  operationRow,
-  topicRow,
-} from './metadata-codec.ts'
-import type { FormerRequest } from './tables/request-history.ts'
-import {
-  formCluster,
-  raiseLevel,
-  registerBroker,
-  renameCluster,
-  replaceStore,
-} from './commands/cluster-commands.ts'
-import { OPERATION_HANDLERS } from './commands/operation-commands.ts'
-import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
-import { applyTopicCommand } from './commands/topic-commands.ts'
+import { applyCommand } from './commands.ts'
+import { IGNORED, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import { presentStore } from './store-replacement.ts'
-import { resetEvents } from './reset-events.ts'
+import type { AccessTable } from './tables/access-table.ts'
+import type { FormerRequest } from './tables/request-history.ts'
 import { Tables } from './tables/tables.ts'
 import type { AssignedLoad } from './tables/topic-table.ts'
-
-type Handler<Kind extends Command['kind']> = (command: CommandOf<Kind>, tables: Tables) => MetadataApplied
-
-const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
-  formCluster,
-  raiseLevel,
-  renameCluster,
-  registerBroker,
-  replaceStore,
-  createTopic: applyTopicCommand,
-  alterTopic: applyTopicCommand,
-  deleteTopic: applyTopicCommand,
-  ...OPERATION_HANDLERS,
-  ...ACCESS_HANDLERS,
-}
 
 /** The cluster's topics, brokers, operations, keys and issuers, as a deterministic state machine. */
 export class Metadata implements StateMachine<MetadataApplied> {
@@ -63,7 +26,6 @@ export class Metadata implements StateMachine<MetadataApplied> {
   readonly supportedLevels: LevelRange
   #tables = new Tables()
   #replaced = this.#tables
-  #storedCluster = this.#tables.cluster
   #appliedSlot: Slot = NO_SLOT
 
   constructor(supportedLevels = SUPPORTED_LEVELS) {
@@ -170,7 +132,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
   }
 
   operation(id: string): Operation | undefined {
-    return this.#tables.operations.get(id)
+    return this.#tables.operations.find(id)
   }
 
   /** The running operation whose subject is this broker. */
@@ -192,28 +154,16 @@ export class Metadata implements StateMachine<MetadataApplied> {
   }
 
   formerRequest(requestId: string): FormerRequest | undefined {
-    return this.#tables.formerRequests.get(requestId)
+    return this.#tables.formerRequests.find(requestId)
   }
 
   /** Error: IncompatibleVersionError. The broker must then stop without storing this slot's rows. */
   apply(entry: Entry): MetadataApplied {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
-    const applied =
-      entry.kind === ENTRY_KIND.DATA ? this.#run(entry.body) : withoutEvents({ kind: 'control' })
+    const applied = entry.kind === ENTRY_KIND.DATA ? applyCommand(entry.body, this.#tables) : IGNORED
     this.#checkLevel()
     this.#appliedSlot = entry.slot
     return applied
-  }
-
-  #run(body: Uint8Array): MetadataApplied {
-    const command = decodeCommand(body, this.level)
-    if (command === undefined)
-      return refused({ code: 'malformed-request', detail: 'The entry is not a command.' })
-    if (this.clusterId === '' && command.kind !== 'formCluster')
-      return refused({ code: 'internal', detail: 'The cluster is not formed yet.' })
-    const problem = authorProblem(command, this.#tables.access)
-    if (problem !== undefined) return refused(problem)
-    return (HANDLERS[command.kind] as Handler<Command['kind']>)(command, this.#tables)
   }
 
   /** A replay passes through old levels, so only registration checks the lower bound. */
@@ -222,21 +172,15 @@ export class Metadata implements StateMachine<MetadataApplied> {
   }
 
   takeRows(): readonly Row[] {
-    const rows: Row[] = []
-    if (this.#tables.cluster !== this.#storedCluster) rows.push(clusterRow(this.#tables.cluster))
-    for (const member of this.#tables.members.takeChanged()) rows.push(brokerRow(member))
-    for (const [id, entry] of this.#tables.operations.takeChanged()) rows.push(operationRow(id, entry))
-    for (const [number, entry] of this.#tables.formerRequests.takeChanged())
-      rows.push(formerRequestRow(number, entry))
-    for (const [name, entry] of this.#tables.topics.takeChanged()) rows.push(topicRow(name, entry))
-    for (const [id, key] of this.#tables.access.takeChangedKeys()) rows.push(keyRow(id, key))
-    for (const [name, issuer] of this.#tables.access.takeChangedIssuers()) rows.push(issuerRow(name, issuer))
-    this.#storedCluster = this.#tables.cluster
-    return rows
+    return this.#tables.all.flatMap((table) => table.takeRows())
   }
 
   allRows(): Iterable<Row> {
-    return checkpointRows(this.#tables)
+    const byTag = this.#tables.all.toSorted((a, b) => a.tag - b.tag)
+    const parts = byTag.map((table) => table.checkpointRows(this.level))
+    return (function* () {
+      for (const rows of parts) yield* rows
+    })()
   }
 
   /** The changes that the last `restore` made, as events. */
@@ -250,18 +194,29 @@ export class Metadata implements StateMachine<MetadataApplied> {
     this.#replaced = this.#tables
     this.#tables = new Tables()
     this.#appliedSlot = applied.slot
-    for (const row of rows) {
-      const stored = decodeRow(row)
-      if (stored.kind === 'cluster') this.#tables.cluster = stored.cluster
-      else if (stored.kind === 'broker') this.#tables.members.restore(stored.broker)
-      else if (stored.kind === 'operation') this.#tables.operations.restore(stored.entry)
-      else if (stored.kind === 'former-request') this.#tables.formerRequests.restore(stored.entry)
-      else if (stored.kind === 'key') this.#tables.access.restoreKey(stored.key)
-      else if (stored.kind === 'issuer') this.#tables.access.restoreIssuer(stored.issuer)
-      else this.#tables.topics.restore(stored.entry)
-      // The level is in the first row, so this stops before rows that only a newer version can read.
+    const { all } = this.#tables
+    for (const table of all) {
+      table.restore(rows)
+      // The level is in the first table, so this stops before rows that only a newer version can read.
       this.#checkLevel()
     }
-    this.#storedCluster = this.#tables.cluster
+    const restoredCount = all.reduce((sum, { size }) => sum + size, 0)
+    invariant(restoredCount === rows.length, 'Each row of the metadata belongs to a table.')
+  }
+}
+
+/** The events that replace those of the commands that a reset to a checkpoint skipped. */
+function* resetEvents(before: Tables, after: Tables): Generator<MetadataEvent> {
+  const credentialsOf = ({ access }: Tables) => [access.keys(), access.issuers()]
+  if (!isDeepStrictEqual(credentialsOf(before), credentialsOf(after))) yield { kind: 'access-changed' }
+  for (const topic of before.topics.all()) {
+    if (after.topics.get(topic.name)?.topic.id !== topic.id)
+      yield { kind: 'topic-deleted', topic, groups: topic.partitions.map(({ group }) => group) }
+  }
+  // This event also creates, moves and retires the topic's replicas.
+  for (const topic of after.topics.all()) yield { kind: 'topic-altered', topic }
+  for (const broker of after.members.all()) {
+    if (!isDeepStrictEqual(broker, before.members.get(broker.id)))
+      yield { kind: broker.membership === 'removed' ? 'broker-removed' : 'broker-changed', broker }
   }
 }

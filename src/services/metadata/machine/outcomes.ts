@@ -1,54 +1,38 @@
 import type { Issuer } from '../../access/issuers.ts'
 import type { Key } from '../../access/keys.ts'
-import type { LevelRange } from '../../../base/feature-level.ts'
 import type { GroupId, TopicId } from '../../../base/ids.ts'
 import type { Operation } from '../port/operation.ts'
-import type { Difference } from '../../../base/settings.ts'
 import type { Member, PartitionPlacement, Topic } from '../../../base/topic.ts'
-import type { ErrorCode } from '../../../base/errors.ts'
+import type { ErrorCode, ErrorFacts } from '../../../base/errors.ts'
 
-/** Why a command was rejected. */
-export interface Problem {
+/** Why a command was rejected. The controller throws it as a `SynodError`. */
+export interface CommandProblem {
   readonly code: ErrorCode
   readonly detail: string
   readonly hint?: string
+  readonly facts?: ErrorFacts
 }
 
-/**
- * The result of a command. A duplicate returns 'created' or 'altered' again, without events. 'control' means that the
- * entry holds no command.
- */
-export type MetadataOutcome =
-  | { readonly kind: 'control' }
-  | ({ readonly kind: 'refused' } & Problem)
-  | { readonly kind: 'formed'; readonly clusterId: string }
-  | { readonly kind: 'already-formed'; readonly clusterId: string }
-  | { readonly kind: 'registered'; readonly broker: Member }
-  | { readonly kind: 'store-differs'; readonly registered: Member }
-  /** A removed broker may return only with a new store. */
-  | { readonly kind: 'removed'; readonly registered: Member }
-  | { readonly kind: 'level-unsupported'; readonly level: number; readonly supported: LevelRange }
-  | { readonly kind: 'created'; readonly topic: Topic }
-  | { readonly kind: 'exists-same'; readonly topic: Topic }
-  | { readonly kind: 'exists-different'; readonly topic: Topic; readonly differences: readonly Difference[] }
-  | { readonly kind: 'altered'; readonly topic: Topic }
-  | { readonly kind: 'unchanged'; readonly topic: Topic }
-  /** A duplicate create or alter whose topic has since been changed or deleted. It has no effect. */
-  | { readonly kind: 'repeated'; readonly topicId: TopicId; readonly created: boolean }
-  /** The partition count changed after the new partitions were placed. */
-  | { readonly kind: 'partitions-differ'; readonly topic: Topic }
-  | { readonly kind: 'deleted'; readonly topic: Topic }
-  | { readonly kind: 'not-found'; readonly name: string }
-  | { readonly kind: 'etag-mismatch'; readonly topic: Topic }
-  /** The operation after the command. */
-  | { readonly kind: 'operation'; readonly operation: Operation }
+/** What the sender of a command learns. It travels between brokers of different versions: never rename a field. */
+export interface CommandResult {
+  /** The topic or issuer is new. */
+  readonly created?: boolean
+  /** Identifies the topic, because another one may have its name by the time the response arrives. */
+  readonly topicId?: TopicId
+  /** The id of the operation that was started, cancelled or ended. */
+  readonly operation?: string
   /** The key after the command, or its last state if it was revoked. */
-  | { readonly kind: 'key'; readonly key: Key }
+  readonly key?: Key
   /** The issuer after the command, or its last state if it was deleted. */
-  | { readonly kind: 'issuer'; readonly issuer: Issuer; readonly isNew: boolean }
-  | { readonly kind: 'carried-out' }
-  /** The command's precondition no longer holds. Nothing changed. */
-  | { readonly kind: 'outdated' }
+  readonly issuer?: Issuer
+}
+
+export type MetadataOutcome =
+  /** A duplicate has the result of the first copy, and no events. */
+  | { readonly kind: 'done'; readonly result: CommandResult }
+  | { readonly kind: 'rejected'; readonly problem: CommandProblem }
+  /** The entry holds no command, or the command's precondition no longer holds. */
+  | { readonly kind: 'ignored' }
 
 /** A change that each broker must act on. `topic` is the state after the command, or the last state if deleted. */
 export type MetadataEvent =
@@ -73,12 +57,12 @@ export interface MetadataApplied {
   readonly events: readonly MetadataEvent[]
 }
 
-export function withoutEvents(outcome: MetadataOutcome): MetadataApplied {
-  return { outcome, events: [] }
+export function doneWith(result: CommandResult, events: readonly MetadataEvent[] = []): MetadataApplied {
+  return { outcome: { kind: 'done', result }, events }
 }
 
-export function refused(problem: Problem): MetadataApplied {
-  return withoutEvents({ kind: 'refused', ...problem })
+export function rejectWith(problem: CommandProblem): MetadataApplied {
+  return { outcome: { kind: 'rejected', problem }, events: [] }
 }
 
-export const OUTDATED = withoutEvents({ kind: 'outdated' })
+export const IGNORED: MetadataApplied = { outcome: { kind: 'ignored' }, events: [] }

@@ -1,9 +1,8 @@
+import { requireLevel } from '../../../base/errors.ts'
 import { majority } from '../../../base/majority.ts'
 import type { ChangeOf, ConfigProblem } from '../../../base/settings.ts'
 import { TOPIC_NAME } from '../../../base/topic.ts'
 import { topicSettings, type TopicConfig } from '../../../base/topic-settings.ts'
-
-export type ConfigChange = ChangeOf<TopicConfig>
 
 export function isTopicName(name: string): boolean {
   return TOPIC_NAME.test(name)
@@ -36,4 +35,14 @@ export function changeProblem(
 
 export function sameConfig(a: TopicConfig, b: TopicConfig): boolean {
   return topicSettings.differences(a, b).length === 0
+}
+
+/** Omits settings above `level`; decoders fill in their defaults. Error: 'upgrade-unfinished' for any other value. */
+export function settingsAt<Config extends ChangeOf<TopicConfig>>(level: number, config: Config): Config {
+  return topicSettings.map<TopicConfig & Config>((setting, name) => {
+    const value = config[name]
+    if (value !== undefined && value !== setting.default)
+      requireLevel(level, setting.level, `The setting ${name}`)
+    return setting.level <= level ? value : undefined
+  })
 }

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../../base/ids.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { missingBroker, missingMajority, missingSpareBroker, type LiveView } from './operation-obstacles.ts'
-import type { OperationSpec } from '../machine/commands.ts'
+import type { OperationSpec } from '../machine/commands/definition.ts'
 
 /**
  * Rejects an operation that could not finish now. This depends on broker health, so it cannot be checked on apply.

@@ -16,7 +16,7 @@ import { plannedMoves, isCaughtUp, movesTo, newBrokersOf, votersOnRecord } from 
 import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
 import { planRebalance } from './rebalance-plan.ts'
 import { StoreReplacer } from './store-replacer.ts'
-import { REPLICATION_FACTOR_LEVEL } from '../machine/commands.ts'
+import { REPLICATION_FACTOR_LEVEL } from '../machine/commands/definition.ts'
 import { isReplacement } from '../machine/store-replacement.ts'
 import { DownBrokerTracker } from './down-broker-tracker.ts'
 

@@ -10,8 +10,8 @@ import { liveViewOf, whyWaiting, type LiveView, type BrokerHealth } from './oper
 import { checkAdmission } from './operation-admission.ts'
 import { snapshotOf } from './operation-plan.ts'
 import { planRebalance } from './rebalance-plan.ts'
-import type { OperationSpec } from '../machine/commands.ts'
-import type { ControllerRequest } from '../requests.ts'
+import type { CommandRequest } from '../machine/commands.ts'
+import type { OperationSpec } from '../machine/commands/definition.ts'
 
 /** Reads operations from this broker's metadata, and starts or cancels them through the controller. */
 export class Operations {
@@ -97,7 +97,7 @@ export class Operations {
     return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), wish: spec, by })
   }
 
-  async #change(request: ControllerRequest): Promise<Operation> {
+  async #change(request: CommandRequest): Promise<Operation> {
     const { operation: id } = await this.#calls.change(request)
     invariant(id !== undefined, 'The response names the operation.')
     const operation = this.#group.metadata.operation(id)

@@ -3,7 +3,7 @@ import type { PartitionPlacement } from '../../../base/topic.ts'
 import { SynodError } from '../../../base/errors.ts'
 import type { GroupState } from '../../../replication/routing/inspect.ts'
 import type { RoutedGroup } from '../../../replication/routing/router.ts'
-import type { Command } from '../machine/commands.ts'
+import type { MetadataCommand } from '../machine/commands.ts'
 import type { Metadata } from '../machine/metadata.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import type { BrokerHealth } from './operation-obstacles.ts'
@@ -18,7 +18,7 @@ export interface ReconcilerHost extends BrokerHealth {
   isController(): boolean
   /** The voters of the metadata group. */
   voters(): readonly ReplicaId[]
-  submit(command: Command): Promise<unknown>
+  submit(command: MetadataCommand): Promise<unknown>
   /** A group's state as its leader reports it; undefined if no leader is known. */
   stateOf(routed: RoutedGroup): Promise<GroupState | undefined>
   /** Asks a group's leader to replace configuration `after` with one of these voters. */

@@ -6,10 +6,9 @@ import type { Issuer, Rule } from '../../../../src/services/access/issuers.ts'
 import { authorOf, type Author } from '../../../../src/services/access/principal.ts'
 import { principalOf, RULE_GRANT } from '../../../../src/services/access/rules.ts'
 import type { Claims } from '../../../../src/services/access/statement.ts'
-import { authorProblem } from '../../../../src/services/metadata/machine/commands/key-commands.ts'
-import { checkpointRows, decodeRow } from '../../../../src/services/metadata/machine/metadata-codec.ts'
-import { resetEvents } from '../../../../src/services/metadata/machine/reset-events.ts'
+import { authorProblem } from '../../../../src/services/metadata/machine/commands.ts'
 import { Tables } from '../../../../src/services/metadata/machine/tables/tables.ts'
+import { formedMetadata, restoreFrom } from '../../metadata/command-arbitrary.ts'
 
 const issuerWith = (rules: readonly Rule[]): Issuer => ({
   kind: 'certificate',
@@ -98,21 +97,18 @@ test('a command applies only while the issuer of its author is unchanged', () =>
   const { access } = new Tables()
   const codeFor = (by: Author) => authorProblem({ kind: 'deleteIssuer', name: 'x', by }, access)?.code
   const author = authorOf(apply([], {}))
-  access.putIssuer(issuerWith([]))
+  access.issuerTable.put(issuerWith([]))
   assert.deepEqual([codeFor(author), codeFor({ principal: 'anonymous' })], [undefined, 'unauthenticated'])
-  access.putIssuer({ ...issuerWith([]), version: 'v2', blocked: ['ada'] })
+  access.issuerTable.put({ ...issuerWith([]), version: 'v2', blocked: ['ada'] })
   assert.equal(codeFor(author), 'replica-behind')
-  access.deleteIssuer('corp')
+  access.issuerTable.delete('corp')
   assert.equal(codeFor(author), 'forbidden')
 })
 
 test('a checkpoint holds the issuers, and a reset to it announces them', () => {
-  const tables = new Tables()
-  tables.cluster = { ...tables.cluster, clusterId: 'c' }
-  tables.access.putIssuer(issuerWith([]))
-  assert.deepEqual(Array.from(checkpointRows(tables), decodeRow).at(-1), {
-    kind: 'issuer',
-    issuer: issuerWith([]),
-  })
-  assert.deepEqual([...resetEvents(new Tables(), tables)], [{ kind: 'access-changed' }])
+  const { metadata, run } = formedMetadata(0)
+  run({ kind: 'putIssuer', issuer: issuerWith([]) })
+  const reset = restoreFrom([...metadata.allRows()])
+  assert.deepEqual(reset.access.issuers(), [issuerWith([])])
+  assert.deepEqual(reset.takeResetEvents(), [{ kind: 'access-changed' }])
 })

@@ -42,7 +42,7 @@ async function startBroker(t: TestContext, given?: TestIssuer, clock = new Virtu
       isPrivate: true,
     })
   const put = (more: Partial<JwtIssuer> = {}) => {
-    table.putIssuer({
+    table.issuerTable.put({
       name: 'corp',
       version: '',
       algorithms: ALGORITHMS,
@@ -183,7 +183,7 @@ test('an identity survives new rules and added keys, but not another source or a
     put(change)
     assert.equal(await resolved(identity), code)
   }
-  table.deleteIssuer('corp')
+  table.issuerTable.delete('corp')
   assert.deepEqual([await resolved(identity), jwts.keyStatus('corp')], ['unauthenticated', undefined])
 })
 

@@ -42,8 +42,8 @@ test('the same request with other records for this partition is not taken for a 
 test('a key beyond the window is unknown even while it is still held', () => {
   const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 10 })
   table.set('k', state(1, 1_000))
-  assert.ok(table.get('k', 1_100))
-  assert.equal(table.get('k', 1_101), undefined)
+  assert.ok(table.find('k', 1_100))
+  assert.equal(table.find('k', 1_101), undefined)
   assert.equal(table.size, 1)
 })
 
@@ -58,15 +58,15 @@ test('one apply forgets a bounded number of aged keys, oldest first', () => {
   assert.equal(table.takeRows().filter((row) => row.value === undefined).length, AGED_KEYS_PER_APPLY_MAX)
   table.forgetAged(5_000)
   assert.equal(table.size, 1)
-  assert.ok(table.get('young', 5_000))
+  assert.ok(table.find('young', 5_000))
 })
 
 test('the window holds its count of keys and then forgets the oldest', () => {
   const table = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 3 })
   for (const [index, key] of ['a', 'b', 'c', 'd'].entries()) table.set(key, state(index + 1, 1_000))
   assert.equal(table.size, 3)
-  assert.equal(table.get('a', 1_000), undefined)
-  assert.ok(table.get('d', 1_000))
+  assert.equal(table.find('a', 1_000), undefined)
+  assert.ok(table.find('d', 1_000))
   assert.throws(() => new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 0 }), InvariantError)
 })
 
@@ -77,8 +77,9 @@ test('rows restore the same keys in the order of the log', () => {
   const rows = table.takeRows().filter((row) => row.value !== undefined)
   const restored = new KeyTable({ dedupWindowMs: 100, dedupWindowCount: 3 })
   restored.restore([...rows].sort((a, b) => Buffer.compare(a.key, b.key)))
-  for (const key of ['__proto__', 'ü', 'a']) assert.deepEqual(restored.get(key, 1_000), table.get(key, 1_000))
+  for (const key of ['__proto__', 'ü', 'a'])
+    assert.deepEqual(restored.find(key, 1_000), table.find(key, 1_000))
   restored.set('next', state(9, 1_009))
-  assert.equal(restored.get('__proto__', 1_009), undefined)
-  assert.ok(restored.get('ü', 1_009))
+  assert.equal(restored.find('__proto__', 1_009), undefined)
+  assert.ok(restored.find('ü', 1_009))
 })

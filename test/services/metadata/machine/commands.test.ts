@@ -9,16 +9,16 @@ import {
   COMMAND_BYTES_MAX,
   decodeCommand,
   encodeCommand,
-} from '../../../../src/services/metadata/machine/command-codec.ts'
+} from '../../../../src/services/metadata/machine/commands.ts'
 import { commandArbitrary, createTopic } from '../command-arbitrary.ts'
 
-const decode = (value: unknown, level = 2) =>
-  decodeCommand(Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)), level)
+const decode = (value: unknown) =>
+  decodeCommand(Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)))
 
 test('a command comes back as it was encoded', () => {
   fc.assert(
     fc.property(commandArbitrary, (command) => {
-      assert.deepEqual(decodeCommand(encodeCommand(command), 1), JSON.parse(JSON.stringify(command)))
+      assert.deepEqual(decodeCommand(encodeCommand(command)), JSON.parse(JSON.stringify(command)))
     }),
   )
 })
@@ -30,6 +30,7 @@ test('a command that this version cannot read stops the broker', () => {
     { ...good, config: { maxLagSlots: 1_000_001 } },
     { kind: 'alterTopic', name: 'a', requestId: 'r', config: { maxLagMs: 1 } },
     { kind: 'dropEverything' },
+    { kind: 'cancelOperation', operation: 'x', atMs: 0 },
     { ...good, extra: 1 },
     { ...good, name: '../a' },
     { ...good, partitions: [] },
@@ -43,15 +44,11 @@ test('a command that this version cannot read stops the broker', () => {
     assert.throws(() => decode(value), IncompatibleVersionError, JSON.stringify(value))
 })
 
-test('an invalid value in a log of level 1 is skipped, as it was when it was written', () => {
-  assert.equal(decode({ kind: 'cancelOperation', operation: 'x', atMs: 0 }, 1), undefined)
-})
-
 test('a body that is not a command in any version is skipped', () => {
   for (const value of ['', '{', 'null', []]) assert.equal(decode(value), undefined)
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-      assert.equal(decodeCommand(bytes, 2), undefined)
+      assert.equal(decodeCommand(bytes), undefined)
     }),
   )
 })
@@ -60,7 +57,7 @@ test('a command is bounded in bytes and partitions', () => {
   const replicas = [65_535, 65_534, 65_533, 65_532, 65_531, 65_530, 65_529]
   const partitions = Array.from({ length: PARTITIONS_PER_TOPIC_MAX }, () => replicas)
   const largest = createTopic({ name: 'x'.repeat(249), partitions, requestId: 'r' })
-  assert.ok(decodeCommand(encodeCommand(largest), 2))
+  assert.ok(decodeCommand(encodeCommand(largest)))
   assert.throws(
     () => decode(createTopic({ name: 'a', partitions: [...partitions, replicas] })),
     IncompatibleVersionError,
@@ -69,7 +66,7 @@ test('a command is bounded in bytes and partitions', () => {
     encodeCommand(createTopic({ name: 'a' })),
     Buffer.alloc(COMMAND_BYTES_MAX, ' '),
   ])
-  assert.throws(() => decodeCommand(padded, 2), IncompatibleVersionError)
+  assert.throws(() => decodeCommand(padded), IncompatibleVersionError)
   assert.throws(
     () => encodeCommand({ kind: 'formCluster', clusterId: 'x'.repeat(COMMAND_BYTES_MAX) }),
     InvariantError,

@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import { GROUP_ID_MAX, topicId } from '../../../../src/base/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../../src/base/topic-settings.ts'
 import { PARTITIONS_PER_TOPIC_MAX } from '../../../../src/base/topic.ts'
-import { PARTITIONS_PER_CLUSTER_MAX } from '../../../../src/services/metadata/machine/commands.ts'
+import { PARTITIONS_PER_CLUSTER_MAX } from '../../../../src/services/metadata/machine/commands/topic-checks.ts'
 import {
   groupCountProblem,
   placementProblem,
-  sameBroker,
   topicDifferences,
-} from '../../../../src/services/metadata/machine/metadata-checks.ts'
+} from '../../../../src/services/metadata/machine/commands/topic-checks.ts'
+import { sameBroker } from '../../../../src/services/metadata/machine/commands/cluster-commands.ts'
 import { MemberTable } from '../../../../src/services/metadata/machine/tables/member-table.ts'
 import { brokerInfo, ids, member, placedOn } from '../command-arbitrary.ts'
 

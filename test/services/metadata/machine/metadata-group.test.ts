@@ -15,7 +15,7 @@ test('only the leader of the metadata group accepts commands', async (t) => {
   await cluster.refused(follower.submit(command, 1_000), 'no-leader')
   const leader = groups.find((group) => group.isController)!
   const { outcome, slot } = await cluster.finish(leader.submit(command, 1_000))
-  assert.equal(outcome.kind, 'already-formed')
+  assert.equal(outcome.kind, 'ignored')
   for (const group of groups) {
     await cluster.finish(group.reached(slot, 3_000))
     assert.ok(group.replica.appliedSlot >= slot)

@@ -5,21 +5,17 @@ import {
   BROKERS_PER_CLUSTER_MAX,
   brokerId,
   groupId,
-  slot,
   storeId,
   type BrokerId,
 } from '../../../../src/base/ids.ts'
 import { InvariantError } from '../../../../src/base/invariant.ts'
 import { PARTITIONS_PER_TOPIC_MAX, type BrokerInfo, type Topic } from '../../../../src/base/topic.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
-import {
-  PARTITIONS_PER_CLUSTER_MAX,
-  type CommandOf,
-  type Command,
-} from '../../../../src/services/metadata/machine/commands.ts'
-import { decodeRow } from '../../../../src/services/metadata/machine/metadata-codec.ts'
+import { PARTITIONS_PER_CLUSTER_MAX } from '../../../../src/services/metadata/machine/commands/topic-checks.ts'
+import { type CommandOf, type MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import type { MetadataApplied } from '../../../../src/services/metadata/machine/outcomes.ts'
+import type { Row } from '../../../../src/replication/replica/state-machine.ts'
 import { entryAt, noopAt } from '../../../replication/entries.ts'
 import { RowStore } from '../../../replication/log-arbitrary.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -32,6 +28,7 @@ import {
   member,
   metadataLogArbitrary,
   placedOn,
+  restoreFrom,
 } from '../command-arbitrary.ts'
 
 function open(brokerCount = 3) {
@@ -43,8 +40,16 @@ function open(brokerCount = 3) {
 }
 
 function kindOf({ outcome }: MetadataApplied): string {
-  return outcome.kind === 'refused' ? outcome.code : outcome.kind
+  if (outcome.kind === 'rejected') return outcome.problem.code
+  return outcome.kind === 'done' && outcome.result.created === true ? 'created' : outcome.kind
 }
+
+function factsOf({ outcome, events }: MetadataApplied): unknown {
+  assert.ok(outcome.kind === 'rejected' && events.length === 0)
+  return outcome.problem.facts
+}
+
+const done = (result: object = {}) => ({ kind: 'done', result })
 
 test('a cluster is formed once, and nothing happens before', () => {
   const metadata = new Metadata()
@@ -52,7 +57,7 @@ test('a cluster is formed once, and nothing happens before', () => {
   const result = metadata.apply(commandAt(2, { kind: 'formCluster', clusterId: 'first' }))
   assert.deepEqual(result.events, [{ kind: 'cluster-formed', clusterId: 'first' }])
   const again = metadata.apply(commandAt(3, { kind: 'formCluster', clusterId: 'second' }))
-  assert.deepEqual(again, { outcome: { kind: 'already-formed', clusterId: 'first' }, events: [] })
+  assert.deepEqual(again, { outcome: { kind: 'ignored' }, events: [] })
   assert.equal(metadata.clusterId, 'first')
 })
 
@@ -64,14 +69,11 @@ test('a broker may change its address, and its store never', () => {
     { kind: 'broker-changed', broker: moved },
   ])
   assert.deepEqual(run({ kind: 'registerBroker', broker: said }), {
-    outcome: { kind: 'registered', broker: moved },
+    outcome: done(),
     events: [],
   })
   const other = brokerInfo(2, { store: 'f'.repeat(32) })
-  assert.deepEqual(run({ kind: 'registerBroker', broker: other }), {
-    outcome: { kind: 'store-differs', registered: moved },
-    events: [],
-  })
+  assert.deepEqual(factsOf(run({ kind: 'registerBroker', broker: other })), { registeredStore: moved.store })
   assert.deepEqual(metadata.broker(brokerId(2)), moved)
   assert.deepEqual(pluck(metadata.brokers(), 'id'), [1, 2, 3])
 })
@@ -80,19 +82,21 @@ test('a pending store is recorded, and cleared when the registered store returns
   const { metadata, run } = open()
   const two = metadata.broker(brokerId(2))!
   const store = 'f'.repeat(32)
-  const wish = { kind: 'replaceStore', broker: brokerId(2), store } as const
+  const request = { kind: 'replaceStore', broker: brokerId(2), store } as const
   const pending = { ...two, pendingStore: store }
-  assert.deepEqual(run(wish), {
-    outcome: { kind: 'registered', broker: pending },
+  assert.deepEqual(run(request), {
+    outcome: done(),
     events: [{ kind: 'broker-changed', broker: pending }],
   })
-  assert.deepEqual(run(wish).events, [], 'Asked again it is the same wish.')
-  assert.equal(kindOf(run({ kind: 'registerBroker', broker: brokerInfo(2, { store }) })), 'store-differs')
+  assert.deepEqual(run(request).events, [], 'A second request changes nothing.')
+  assert.deepEqual(factsOf(run({ kind: 'registerBroker', broker: brokerInfo(2, { store }) })), {
+    registeredStore: two.store,
+  })
   assert.deepEqual(metadata.broker(brokerId(2)), pending)
-  assert.deepEqual(run({ ...wish, store: two.store }).events, [])
+  assert.deepEqual(run({ ...request, store: two.store }).events, [])
   run({ kind: 'registerBroker', broker: brokerInfo(2) })
   assert.deepEqual(metadata.broker(brokerId(2)), two)
-  assert.equal(kindOf(run({ ...wish, broker: brokerId(9) })), 'not-enough-brokers')
+  assert.equal(kindOf(run({ ...request, broker: brokerId(9) })), 'not-enough-brokers')
 })
 
 test('a topic gets an id and its partitions get groups, counted up', () => {
@@ -100,7 +104,7 @@ test('a topic gets an id and its partitions get groups, counted up', () => {
   const result = run(createTopic({ name: 'a', partitions: [ids(1, 2, 3), ids(2, 3, 1)] }))
   const topic = metadata.topic('a')!
   assert.deepEqual(result, {
-    outcome: { kind: 'created', topic },
+    outcome: done({ created: true, topicId: 't1' }),
     events: [{ kind: 'partitions-created', topic, placements: topic.partitions }],
   })
   assert.deepEqual(topic.partitions, [placedOn(0, 1, 1, 2, 3), placedOn(1, 2, 2, 3, 1)])
@@ -113,7 +117,7 @@ test('a recreated topic gets a new id and new groups', () => {
   const { metadata, run } = open()
   run(createTopic({ name: 'a' }))
   const deleted = run({ kind: 'deleteTopic', name: 'a' })
-  assert.equal(kindOf(deleted), 'deleted')
+  assert.equal(kindOf(deleted), 'done')
   assert.deepEqual(
     deleted.events.map((event) => event.kind === 'topic-deleted' && event.groups),
     [[1]],
@@ -139,12 +143,13 @@ test('creating an existing topic succeeds if it matches, and reports the differe
   const { run } = open()
   run(createTopic({ name: 'a', config: { maxLagMs: 500 } }))
   const ask = (asked: Parameters<typeof createTopic>[0]['asked'], requestId = 'another') =>
-    run(createTopic({ name: 'a', asked: asked!, requestId })).outcome
-  assert.equal(ask({ config: {} }).kind, 'exists-same')
-  assert.equal(ask({ partitions: 1, replicationFactor: 3, config: { maxLagMs: 500 } }).kind, 'exists-same')
+    run(createTopic({ name: 'a', asked: asked!, requestId }))
+  const same = { outcome: done({ created: false, topicId: 't1' }), events: [] }
+  assert.deepEqual(ask({ config: {} }), same)
+  assert.deepEqual(ask({ partitions: 1, replicationFactor: 3, config: { maxLagMs: 500 } }), same)
   const different = ask({ partitions: 2, replicationFactor: 1, config: { maxLagMs: 501, closed: false } })
-  assert.equal(different.kind, 'exists-different')
-  assert.deepEqual((different as { differences: unknown }).differences, [
+  assert.equal(kindOf(different), 'topic-config-differs')
+  assert.deepEqual((factsOf(different) as { differences: unknown }).differences, [
     { field: 'partitions', asked: 2, actual: 1 },
     { field: 'replicationFactor', asked: 1, actual: 3 },
     { field: 'config.maxLagMs', asked: 501, actual: 500 },
@@ -155,16 +160,16 @@ test('a duplicate command returns the same outcome and takes effect once', () =>
   const { metadata, run } = open()
   const create = createTopic({ name: 'a', asked: { partitions: 1, config: {} } })
   run(create)
-  assert.deepEqual(run(create), { outcome: { kind: 'created', topic: metadata.topic('a') }, events: [] })
-  const alter: Command = {
+  assert.deepEqual(run(create), { outcome: done({ created: true, topicId: 't1' }), events: [] })
+  const alter: MetadataCommand = {
     kind: 'alterTopic',
     name: 'a',
     requestId: 'r',
     ifRevision: 1,
     addPartitions: { after: 1, replicas: [ids(3, 1, 2)] },
   }
-  assert.equal(kindOf(run(alter)), 'altered')
-  assert.deepEqual(run(alter), { outcome: { kind: 'altered', topic: metadata.topic('a') }, events: [] })
+  assert.equal(kindOf(run(alter)), 'done')
+  assert.deepEqual(run(alter), { outcome: done({ topicId: 't1' }), events: [] })
   assert.equal(metadata.topic('a')!.partitions.length, 2)
   assert.equal(metadata.topic('a')!.revision, 2)
 })
@@ -175,15 +180,15 @@ test('a change of the configuration counts the revision up and is checked', () =
   const result = alter('a', { config: { closed: true } })
   const topic = metadata.topic('a')!
   assert.deepEqual(result, {
-    outcome: { kind: 'altered', topic },
+    outcome: done({ topicId: 't1' }),
     events: [{ kind: 'topic-altered', topic }],
   })
   assert.equal(topic.config.closed, true)
   assert.equal(topic.revision, 2)
-  assert.equal(kindOf(alter('a', { config: { closed: true } })), 'unchanged')
+  assert.deepEqual(alter('a', { config: { closed: true } }), { outcome: done({ topicId: 't1' }), events: [] })
   assert.equal(kindOf(alter('a', { config: { minInSync: 1 } })), 'invalid-config')
   assert.equal(kindOf(alter('a', { config: { dedupWindowMs: 1_000 } })), 'invalid-config')
-  assert.equal(kindOf(alter('b', { config: { closed: true } })), 'not-found')
+  assert.equal(kindOf(alter('b', { config: { closed: true } })), 'topic-not-found')
   assert.equal(metadata.topic('a')!.revision, 2)
 })
 
@@ -193,10 +198,10 @@ test('a change or delete of another revision than expected does nothing', () => 
   alter('a', { config: { closed: true } })
   assert.equal(kindOf(alter('a', { ifRevision: 1, config: { closed: false } })), 'etag-mismatch')
   assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a', ifRevision: 1 })), 'etag-mismatch')
-  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a', topicId: 't9' })), 'not-found')
+  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a', topicId: 't9' })), 'topic-not-found')
   assert.ok(metadata.topic('a'))
-  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a', ifRevision: 2, topicId: 't1' })), 'deleted')
-  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a' })), 'not-found')
+  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a', ifRevision: 2, topicId: 't1' })), 'done')
+  assert.equal(kindOf(run({ kind: 'deleteTopic', name: 'a' })), 'topic-not-found')
 })
 
 test('partitions are added once, after those they were placed for', () => {
@@ -209,7 +214,7 @@ test('partitions are added once, after those they were placed for', () => {
   assert.deepEqual(added, [placedOn(1, 2, 2, 3, 1), placedOn(2, 3, 3, 1, 2)])
   const add = (after: number, placed: BrokerId[]) =>
     kindOf(alter('a', { addPartitions: { after, replicas: [placed] } }))
-  assert.equal(add(1, ids(1, 2, 3)), 'partitions-differ')
+  assert.equal(add(1, ids(1, 2, 3)), 'etag-mismatch')
   assert.equal(add(3, ids(1, 2)), 'invalid-config')
 })
 
@@ -244,7 +249,7 @@ test('a cluster has as many brokers as its bound says', () => {
   const register = (broker: BrokerInfo) => kindOf(run({ kind: 'registerBroker', broker }))
   assert.equal(register(brokerInfo(BROKERS_PER_CLUSTER_MAX + 1)), 'overloaded')
   assert.equal(metadata.brokers().length, BROKERS_PER_CLUSTER_MAX)
-  assert.equal(register(brokerInfo(1, { version: '0.2.0' })), 'registered')
+  assert.equal(register(brokerInfo(1, { version: '0.2.0' })), 'done')
 })
 
 test('names of Object.prototype members are ordinary topic names', () => {
@@ -259,7 +264,7 @@ test('names of Object.prototype members are ordinary topic names', () => {
 test('an entry without a readable command changes nothing', () => {
   const { metadata } = open()
   const at = metadata.appliedSlot
-  assert.deepEqual(metadata.apply(noopAt(at + 1)), { outcome: { kind: 'control' }, events: [] })
+  assert.deepEqual(metadata.apply(noopAt(at + 1)), { outcome: { kind: 'ignored' }, events: [] })
   assert.equal(
     kindOf(metadata.apply(entryAt(at + 2, ENTRY_KIND.DATA, Buffer.from('{}')))),
     'malformed-request',
@@ -332,6 +337,8 @@ test('two replicas that are fed the same log say the same and hold the same rows
   )
 })
 
+const parsed = ({ key, value }: Row): unknown => [key, JSON.parse(Buffer.from(value!).toString())]
+
 test('metadata restored from rows at any slot goes on as if it had never stopped', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, fc.nat(), (log, where) => {
@@ -340,17 +347,17 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
       const rows = new RowStore()
       for (const entry of log.slice(0, cut)) metadata.apply(entry)
       rows.put(metadata.takeRows())
-      const restored = new Metadata()
-      restored.restore(rows.rows, { slot: slot(cut), nextOffset: 0, lastAppendedAtMs: 0 })
+      const restored = restoreFrom(rows.rows, cut)
       assert.deepEqual(seen(restored), seen(metadata))
       const checkpoint = metadata.allRows()
-      const atCut = rows.rows
+      const atCut = [...restored.allRows()]
+      assert.deepEqual(pluck(atCut, 'key'), pluck(rows.rows, 'key'))
       const restoredRows = new RowStore()
       restoredRows.put(rows.rows)
       for (const entry of log.slice(cut)) assert.deepEqual(restored.apply(entry), metadata.apply(entry))
       assert.deepEqual(
-        [...checkpoint].map(decodeRow),
-        atCut.map(decodeRow),
+        [...checkpoint].map(parsed),
+        atCut.map(parsed),
         'Later commands do not change a checkpoint.',
       )
       rows.put(metadata.takeRows())
@@ -376,9 +383,7 @@ test('the state after a finished replacement equals the state restored from its 
   assert.equal(metadata.partition(groupId(1))?.placement.configuration, 3)
   const rows = new RowStore()
   rows.put(metadata.takeRows())
-  const restored = new Metadata()
-  restored.restore(rows.rows, { slot: metadata.appliedSlot, nextOffset: 0, lastAppendedAtMs: 0 })
-  assert.deepEqual(seen(restored), seen(metadata))
+  assert.deepEqual(seen(restoreFrom(rows.rows)), seen(metadata))
 })
 
 test('a late duplicate does not recreate a deleted topic, even after a restart', () => {
@@ -386,7 +391,7 @@ test('a late duplicate does not recreate a deleted topic, even after a restart',
   const asked = createTopic({ name: 'a', requestId: 'first' })
   run(asked)
   run({ kind: 'deleteTopic', name: 'a' })
-  const repeated = { outcome: { kind: 'repeated', topicId: 't1', created: true }, events: [] }
+  const repeated = { outcome: done({ created: true, topicId: 't1' }), events: [] }
   assert.deepEqual(run(asked), repeated)
   run(createTopic({ name: 'a', requestId: 'second' }))
   assert.deepEqual(run(asked), repeated, 'The new topic of that name is another one.')
@@ -394,8 +399,7 @@ test('a late duplicate does not recreate a deleted topic, even after a restart',
   const rows = new RowStore()
   rows.put(metadata.takeRows())
   const { appliedSlot } = metadata
-  const restarted = new Metadata()
-  restarted.restore(rows.rows, { slot: appliedSlot, nextOffset: 0, lastAppendedAtMs: 0 })
+  const restarted = restoreFrom(rows.rows, appliedSlot)
   assert.deepEqual(restarted.apply(commandAt(appliedSlot + 1, asked)), repeated)
 })
 
@@ -405,7 +409,7 @@ test('an alter that comes again after another one undoes nothing', () => {
   const first = { kind: 'alterTopic', name: 'a', requestId: 'first', config: { closed: true } } as const
   run(first)
   run({ ...first, requestId: 'second', config: { closed: false } })
-  const repeated = { outcome: { kind: 'repeated', topicId: 't1', created: false }, events: [] }
+  const repeated = { outcome: done({ created: false, topicId: 't1' }), events: [] }
   assert.deepEqual(run(first), repeated)
   assert.deepEqual([metadata.topic('a')!.config.closed, metadata.topic('a')!.revision], [false, 3])
   run({ kind: 'deleteTopic', name: 'a' })

@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, groupId, type GroupId } from '../../../../src/base/ids.ts'
 import type { PartitionPlacement } from '../../../../src/base/topic.ts'
-import type { OperationSpec } from '../../../../src/services/metadata/machine/commands.ts'
+import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import {
   OPERATIONS_KEPT_MAX,
   OPERATIONS_RUNNING_MAX,
 } from '../../../../src/services/metadata/machine/tables/operation-table.ts'
-import type { MetadataApplied } from '../../../../src/services/metadata/machine/outcomes.ts'
+import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
 import { holdersOf, sameBrokers } from '../../../../src/services/metadata/placement/placement-change.ts'
 import { ENTRY_KIND } from '../../../../src/consensus/paxos/state.ts'
 import { pluck } from '../../../support/lists.ts'
@@ -19,7 +19,17 @@ const GROUP = groupId(1)
 
 /** Metadata with topic 'a' of one partition on brokers 1, 2 and 3. */
 function open(brokerCount = 5) {
-  const { metadata, run } = formedMetadata(brokerCount)
+  const { metadata, run: apply } = formedMetadata(brokerCount)
+  const run = (command: MetadataCommand) => {
+    const applied = apply(command)
+    const { outcome } = applied
+    const id = outcome.kind === 'done' ? outcome.result.operation : undefined
+    const state = id === undefined ? undefined : metadata.operation(id)?.state
+    return {
+      ...applied,
+      summary: outcome.kind === 'rejected' ? outcome.problem.code : (state ?? outcome.kind),
+    }
+  }
   let requestCount = 0
   run(createTopic({ name: 'a' }))
   const start = (wish: OperationSpec, requestId = `r${++requestCount}`) =>
@@ -41,10 +51,8 @@ function open(brokerCount = 5) {
   return { metadata, run, start, move, record, change, switchOver, cancel, end, placement, membership }
 }
 
-function kindOf({ outcome }: MetadataApplied): string {
-  if (outcome.kind === 'refused') return outcome.code
-  return outcome.kind === 'operation' ? outcome.operation.state : outcome.kind
-}
+/** The code of a rejection, or the state in which the command left the operation that it names. */
+const kindOf = ({ summary }: { readonly summary: string }) => summary
 
 test('a move passes through learning and switching, with an event for each step', () => {
   const { metadata, move, switchOver, record, placement } = open()
@@ -54,9 +62,9 @@ test('a move passes through learning and switching, with an event for each step'
     started.events.map((event) => event.kind === 'placement-changed' && event.placement.learners),
     [[4]],
   )
-  assert.equal(kindOf(switchOver('op1')), 'carried-out')
+  assert.equal(kindOf(switchOver('op1')), 'done')
   assert.deepEqual(metadata.operation('op1')!.stepsDone, 1)
-  assert.equal(kindOf(switchOver('op1')), 'outdated')
+  assert.equal(kindOf(switchOver('op1')), 'ignored')
   const recorded = record(2, 2, 3, 4)
   assert.deepEqual(
     recorded.events.map((event) => event.kind === 'placement-changed' && holdersOf(event.placement)),
@@ -65,7 +73,7 @@ test('a move passes through learning and switching, with an event for each step'
   assert.deepEqual(placement().replicas, [4, 2, 3])
   const { state, stepsDone, endedAtMs } = metadata.operation('op1')!
   assert.deepEqual([state, stepsDone, endedAtMs], ['done', 2, 2_000])
-  assert.equal(kindOf(record(2, 1, 2, 3)), 'outdated')
+  assert.equal(kindOf(record(2, 1, 2, 3)), 'ignored')
   assert.equal(metadata.topic('a')!.revision, 1)
 })
 
@@ -93,8 +101,8 @@ test('a move is refused with a reason', () => {
   run({ kind: 'alterTopic', name: 'a', requestId: 'r', config: { minInSync: 3 } })
   assert.equal(kindOf(move(1, 2)), 'invalid-config')
   const wish = { kind: 'move-replicas', topic: 'a', partition: 0, target: ids(1, 2, 4) } as const
-  assert.equal(kindOf(start({ ...wish, topicId: 't9' })), 'not-found')
-  assert.equal(kindOf(start({ ...wish, topicId: 't1', partition: 1 })), 'not-found')
+  assert.equal(kindOf(start({ ...wish, topicId: 't9' })), 'topic-not-found')
+  assert.equal(kindOf(start({ ...wish, topicId: 't1', partition: 1 })), 'topic-not-found')
   assert.equal(kindOf(move(1, 2, 4)), 'running')
   assert.equal(kindOf(move(1, 2, 3)), 'reassignment-in-progress')
 })
@@ -121,16 +129,16 @@ test('a drained broker stays a member and receives no replicas until it is activ
   assert.equal(kindOf(start({ kind: 'drain-broker', broker: brokerId(1) })), 'running')
   assert.equal(membership(1), 'draining')
   assert.ok(metadata.loads().every(({ id }) => id !== 1))
-  assert.equal(kindOf(end('op1')), 'outdated')
-  assert.equal(kindOf(change('op1', 4, 2, 3)), 'carried-out')
-  assert.equal(kindOf(change('op1', 5, 2, 3)), 'outdated')
+  assert.equal(kindOf(end('op1')), 'ignored')
+  assert.equal(kindOf(change('op1', 4, 2, 3)), 'done')
+  assert.equal(kindOf(change('op1', 5, 2, 3)), 'ignored')
   switchOver('op1')
   record(2, 2, 3, 4)
   assert.equal(metadata.operation('op1')!.stepsDone, 1)
   assert.equal(kindOf(run({ kind: 'activateBroker', broker: brokerId(1) })), 'reassignment-in-progress')
   assert.equal(kindOf(end('op1')), 'done')
   assert.equal(membership(1), 'draining')
-  assert.equal(kindOf(run({ kind: 'activateBroker', broker: brokerId(1) })), 'carried-out')
+  assert.equal(kindOf(run({ kind: 'activateBroker', broker: brokerId(1) })), 'done')
   assert.equal(membership(1), 'active')
 })
 
@@ -142,9 +150,10 @@ test('a broker is removed when it holds nothing, and comes back with a new store
   assert.deepEqual(pluck(ended.events, 'kind'), ['broker-removed'])
   assert.equal(membership(5), 'removed')
   assert.equal(metadata.brokers().length, 4)
-  assert.equal(kindOf(run({ kind: 'registerBroker', broker: brokerInfo(5) })), 'removed')
+  const { outcome } = run({ kind: 'registerBroker', broker: brokerInfo(5) })
+  assert.deepEqual(outcome.kind === 'rejected' && outcome.problem.facts, { removed: true })
   const renewed = brokerInfo(5, { store: 'f'.repeat(32) })
-  assert.equal(kindOf(run({ kind: 'registerBroker', broker: renewed })), 'registered')
+  assert.equal(kindOf(run({ kind: 'registerBroker', broker: renewed })), 'done')
   assert.equal(membership(5), 'active')
   assert.equal(kindOf(start({ kind: 'drain-broker', broker: brokerId(9) })), 'not-found')
 })
@@ -153,7 +162,7 @@ test('no configuration is recorded that a removed broker votes in', () => {
   const { start, record, end, placement } = open()
   start({ kind: 'remove-broker', broker: brokerId(5), isForced: false })
   end('op1')
-  assert.equal(kindOf(record(2, 1, 2, 5)), 'outdated')
+  assert.equal(kindOf(record(2, 1, 2, 5)), 'ignored')
   assert.deepEqual(holdersOf(placement()), [1, 2, 3])
 })
 
@@ -220,7 +229,7 @@ test('no sequence of commands frees a copy too early or leaves one on a removed 
           metadata.changing().length,
           [...after.values()].filter(({ change }) => change !== undefined).length,
         )
-        assert.ok(entry.kind === ENTRY_KIND.DATA || outcome.kind === 'control')
+        assert.ok(entry.kind === ENTRY_KIND.DATA || outcome.kind === 'ignored')
         before = after
       }
     }),

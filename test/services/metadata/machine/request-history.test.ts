@@ -16,43 +16,47 @@ function remembered(count: number): FormerRequests {
   return requests
 }
 
+/** The number and the request id of each changed row. */
+function changes(requests: FormerRequests): unknown[] {
+  return requests
+    .takeRows()
+    .map(({ key, value }) => [
+      Buffer.from(key).readUIntBE(1, 6),
+      value && (JSON.parse(Buffer.from(value).toString()) as { requestId: string }).requestId,
+    ])
+}
+
 test('the outcome of a request is stored once', () => {
   const requests = remembered(2)
   requests.remember({ requestId: 'r1', topicId: topicId('t2'), created: false })
-  assert.deepEqual(requests.get('r1'), { number: 1, requestId: 'r1', topicId: T1, created: true })
-  assert.equal(requests.get('r3'), undefined)
-  assert.deepEqual(
-    requests.takeChanged().map(([number, entry]) => [number, entry?.requestId]),
-    [
-      [1, 'r1'],
-      [2, 'r2'],
-    ],
-  )
-  assert.deepEqual(requests.takeChanged(), [])
+  assert.deepEqual(requests.find('r1'), { number: 1, requestId: 'r1', topicId: T1, created: true })
+  assert.equal(requests.find('r3'), undefined)
+  assert.deepEqual(changes(requests), [
+    [1, 'r1'],
+    [2, 'r2'],
+  ])
+  assert.deepEqual(requests.takeRows(), [])
 })
 
 test('beyond the bound the oldest are forgotten', () => {
   const requests = remembered(FORMER_REQUESTS_MAX)
-  requests.takeChanged()
+  requests.takeRows()
   requests.remember({ requestId: 'last', topicId: T1, created: true })
-  assert.equal(requests.get('r1'), undefined)
-  assert.ok(requests.get('r2'))
+  assert.equal(requests.find('r1'), undefined)
+  assert.ok(requests.find('r2'))
   const number = FORMER_REQUESTS_MAX + 1
-  assert.deepEqual(requests.takeChanged(), [
-    [number, { number, requestId: 'last', topicId: T1, created: true }],
+  assert.deepEqual(changes(requests), [
+    [number, 'last'],
     [1, undefined],
   ])
 })
 
 test('restoring requires ascending numbers and continues after the last', () => {
-  const before = remembered(3)
+  const rows = remembered(3).takeRows()
   const requests = new FormerRequests()
-  for (const [, entry] of before.takeChanged()) requests.restore(entry!)
-  assert.deepEqual(requests.takeChanged(), [], 'What is read has not changed.')
+  requests.restore(rows)
+  assert.deepEqual(requests.takeRows(), [], 'What is read has not changed.')
   requests.remember({ requestId: 'next', topicId: T1, created: true })
-  assert.equal(requests.get('next')?.number, 4)
-  assert.throws(
-    () => requests.restore({ number: 2, requestId: 'x', topicId: T1, created: true }),
-    InvariantError,
-  )
+  assert.equal(requests.find('next')?.number, 4)
+  assert.throws(() => new FormerRequests().restore(rows.toReversed()), InvariantError)
 })

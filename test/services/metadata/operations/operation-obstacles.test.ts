@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command, OperationSpec } from '../../../../src/services/metadata/machine/commands.ts'
+import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
+import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import { liveViewOf, whyWaiting } from '../../../../src/services/metadata/operations/operation-obstacles.ts'
 import { brokerId, storeId } from '../../../../src/base/ids.ts'
@@ -9,11 +10,11 @@ import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 /** Brokers 1 to 4, a partition on the first three, and a running operation. */
 function changing(
   wish: OperationSpec,
-  { before = [], after = [] }: Partial<Record<'before' | 'after', Command[]>> = {},
+  { before = [], after = [] }: Partial<Record<'before' | 'after', MetadataCommand[]>> = {},
   { operation = 'op1', full = [] }: { operation?: string; full?: readonly number[] } = {},
 ) {
   const metadata = new Metadata()
-  const start: Command = { kind: 'startOperation', requestId: 'r', startedAtMs: 0, wish }
+  const start: MetadataCommand = { kind: 'startOperation', requestId: 'r', startedAtMs: 0, wish }
   const topic = createTopic({ name: 'a', partitions: [[1, 2, 3]] })
   const commands = [...formed(4), topic, ...before, start, ...after]
   for (const [place, command] of commands.entries()) metadata.apply(commandAt(place + 1, command))
@@ -68,7 +69,7 @@ test('a replica on its way waits for the broker that it goes to', () => {
 test('a broker that leaves waits for a replica that is on its way to it', () => {
   const target = [1, 2, 4].map(brokerId)
   const wish = { kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target } as const
-  const before: Command[] = [{ kind: 'startOperation', requestId: 'before', startedAtMs: 0, wish }]
+  const before: MetadataCommand[] = [{ kind: 'startOperation', requestId: 'before', startedAtMs: 0, wish }]
   const why = changing({ kind: 'drain-broker', broker: brokerId(4) }, { before }, { operation: 'op2' })
   assert.equal(why(), undefined)
   assert.match(why(4) ?? '', /goes to broker 4, which is not alive\. Start it, or cancel that move: .*op1/)
@@ -76,7 +77,7 @@ test('a broker that leaves waits for a replica that is on its way to it', () => 
 
 test('a new store waits for a majority of the other replicas', () => {
   const store = storeId('f'.repeat(32))
-  const before: Command[] = [{ kind: 'replaceStore', broker: brokerId(3), store }]
+  const before: MetadataCommand[] = [{ kind: 'replaceStore', broker: brokerId(3), store }]
   const why = changing({ kind: 'replace-store', broker: brokerId(3), store }, { before })
   assert.equal(why(4), undefined)
   assert.match(why(2) ?? '', /has 1 of 3 replicas alive/)

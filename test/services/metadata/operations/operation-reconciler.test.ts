@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../../src/base/errors.ts'
 import { brokerId, storeId, type BrokerId, type GroupId, type Replica } from '../../../../src/base/ids.ts'
-import type { Command, OperationSpec } from '../../../../src/services/metadata/machine/commands.ts'
+import type { MetadataCommand } from '../../../../src/services/metadata/machine/commands.ts'
+import type { OperationSpec } from '../../../../src/services/metadata/machine/commands/definition.ts'
 import { Metadata } from '../../../../src/services/metadata/machine/metadata.ts'
 import {
   CHANGES_MAX,
@@ -47,7 +48,7 @@ class FakeCluster {
     this.controllerVoters = [1, 2, 3].slice(0, brokerCount).map((id) => replicaOf(brokerId(id)))
   }
 
-  run(command: Command) {
+  run(command: MetadataCommand) {
     const applied = this.metadata.apply(commandAt(++this.#slot, command))
     this.highestChanging = Math.max(this.highestChanging, this.metadata.changing().length)
     return applied
@@ -56,7 +57,7 @@ class FakeCluster {
   start(wish: OperationSpec): void {
     const requestId = `r${++this.#requests}`
     const { outcome } = this.run({ kind: 'startOperation', requestId, startedAtMs: 0, wish })
-    assert.equal(outcome.kind, 'operation', JSON.stringify(outcome))
+    assert.equal(outcome.kind, 'done', JSON.stringify(outcome))
   }
 
   /** Starts a reconciler that is active while `name` is a controller. */
@@ -417,7 +418,7 @@ test('the reconciler does nothing on a broker that is not the controller', async
 })
 
 const FRESH = storeId('f'.repeat(32))
-const comesBack = (store: string): Command => ({ kind: 'replaceStore', broker: brokerId(3), store })
+const comesBack = (store: string): MetadataCommand => ({ kind: 'replaceStore', broker: brokerId(3), store })
 
 test('a broker that comes back with another store gets the votes of the lost one, group by group', async () => {
   const cluster = new FakeCluster(4, [...everywhere(70, 1, 2, 3), [1, 2, 4]])
@@ -447,7 +448,7 @@ test('a replacement cannot be cancelled, but ends if the lost store returns firs
   cluster.run(comesBack(FRESH))
   await cluster.pass(2_000)
   const refused = cluster.run({ kind: 'cancelOperation', operation: 'op1', atMs: 0 })
-  assert.equal(refused.outcome.kind, 'refused')
+  assert.equal(refused.outcome.kind, 'rejected')
   assert.equal(cluster.stateOf('op1'), 'running 0/3')
   cluster.run({ kind: 'registerBroker', broker: brokerInfo(3, { store: registered }) })
   await cluster.pass(2_000)
@@ -460,7 +461,7 @@ test('a replacement also covers partitions that are created while it runs', () =
   const { group } = cluster.placements[0]!
   cluster.run(comesBack(FRESH))
   cluster.start({ kind: 'replace-store', broker: brokerId(3), store: FRESH })
-  const record = (of: GroupId): Command => ({
+  const record = (of: GroupId): MetadataCommand => ({
     kind: 'recordConfiguration',
     group: of,
     number: 2,
@@ -470,9 +471,9 @@ test('a replacement also covers partitions that are created while it runs', () =
   })
   cluster.run(record(group))
   cluster.run(createTopic({ name: 'b', requestId: 'b1', partitions: [[1, 2, 3]] }))
-  const end: Command = { kind: 'endOperation', operation: 'op1', state: 'done', atMs: 0 }
-  assert.equal(cluster.run(end).outcome.kind, 'outdated')
+  const end: MetadataCommand = { kind: 'endOperation', operation: 'op1', state: 'done', atMs: 0 }
+  assert.equal(cluster.run(end).outcome.kind, 'ignored')
   cluster.run(record(cluster.metadata.topic('b')!.partitions[0]!.group))
-  assert.equal(cluster.run(end).outcome.kind, 'operation')
+  assert.equal(cluster.run(end).outcome.kind, 'done')
   assert.equal(cluster.metadata.broker(brokerId(3))!.store, FRESH)
 })

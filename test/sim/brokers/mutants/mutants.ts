@@ -1,4 +1,4 @@
-import { AppliedWaiters } from '../../../../src/services/metadata/applied-waiters.ts'
+import { AppliedWaiters } from '../../../../src/services/metadata/machine/metadata-group.ts'
 import { FormerRequests } from '../../../../src/services/metadata/machine/tables/request-history.ts'
 import { Detector } from '../../../../src/consensus/detector/detector.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
@@ -262,7 +262,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       laneBreakEveryMs: 10,
       tagsCreates: true,
     },
-    install: () => replaced(FormerRequests.prototype, 'get', () => () => undefined),
+    install: () => replaced(FormerRequests.prototype, 'find', () => () => undefined),
   },
   {
     name: 'no-barrier',

@@ -1,13 +1,150 @@
-import type { LevelRange } from '../../../../base/feature-level.ts'
-import { BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../../../base/ids.ts'
+import { z } from 'zod'
+import { SynodError } from '../../../../base/errors.ts'
+import { unsupportedLevel, type LevelRange } from '../../../../base/feature-level.ts'
+import { BROKERS_PER_CLUSTER_MAX, CLUSTER_NAME, type BrokerId } from '../../../../base/ids.ts'
 import type { BrokerInfo, Member } from '../../../../base/topic.ts'
-import type { CommandOf } from '../commands.ts'
-import { sameBroker, unknownBroker } from '../metadata-checks.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied } from '../outcomes.ts'
+import { doneWith, IGNORED, rejectWith, type CommandProblem, type MetadataApplied } from '../outcomes.ts'
 import { onOtherStores } from '../store-replacement.ts'
 import type { Tables } from '../tables/tables.ts'
+import { defineCommand, FIELD } from './definition.ts'
+import { inProgress, noBroker } from './operation-checks.ts'
+import { unknownBroker } from './topic-checks.ts'
 
-export function levelsOf(broker: BrokerInfo): LevelRange {
+const featureLevel = z.int().min(1)
+
+/** The first command. The level rises to the highest common one as soon as all founders have registered. */
+const formCluster = defineCommand({
+  kind: 'formCluster',
+  level: 1,
+  fields: {
+    clusterId: z.string().min(1).max(64),
+    level: featureLevel.optional(),
+    founders: FIELD.replicas.optional(),
+  },
+  apply({ clusterId, level = 1, founders = [] }, tables) {
+    if (tables.cluster.clusterId !== '') return IGNORED
+    tables.cluster = { ...tables.cluster, clusterId, level, awaitedFounders: founders }
+    return doneWith({}, [{ kind: 'cluster-formed', clusterId }])
+  },
+})
+
+const renameCluster = defineCommand({
+  kind: 'renameCluster',
+  level: 2,
+  effect: 'idempotent',
+  needs: 'admin',
+  fields: { name: z.string().regex(CLUSTER_NAME) },
+  apply({ name }, tables) {
+    tables.cluster = { ...tables.cluster, name }
+    return doneWith({})
+  },
+})
+
+const raiseLevel = defineCommand({
+  kind: 'raiseLevel',
+  level: 1,
+  effect: 'idempotent',
+  needs: 'operate',
+  requestKind: 'finishUpgrade',
+  fields: { level: featureLevel },
+  prepare(_request: object, { metadata, voters }) {
+    const unregistered = voters.find((voter) => metadata.broker(voter) === undefined)
+    if (unregistered !== undefined)
+      throw new SynodError('upgrade-unfinished', `Broker ${unregistered} has not registered its version yet.`)
+    const brokers = metadata.brokers()
+    const common = commonLevel(brokers)
+    if (common > metadata.level) return { level: common }
+    // If only some brokers were upgraded, request their level: the rejection then names the others.
+    return { level: Math.max(...brokers.map((broker) => levelsOf(broker).max)) }
+  },
+  // Support is checked here, because a downgraded broker may register between the proposal and its slot.
+  apply({ level }, tables) {
+    if (level <= tables.cluster.level) return IGNORED
+    const older = tables.members.allPresent().filter((member) => levelsOf(member).max < level)
+    if (older.length > 0)
+      return rejectWith({
+        code: 'upgrade-unfinished',
+        detail: `Feature level ${level} is not supported by broker ${older.map(({ id }) => id).join(', ')}.`,
+        hint: 'Upgrade or remove these brokers, then retry.',
+      })
+    tables.cluster = { ...tables.cluster, level }
+    return doneWith({})
+  },
+})
+
+/** Sent at every start of a broker. */
+const registerBroker = defineCommand({
+  kind: 'registerBroker',
+  level: 1,
+  effect: 'idempotent',
+  fields: {
+    broker: z.strictObject({
+      id: FIELD.broker,
+      store: FIELD.store.in,
+      publicUrl: z.string().max(2_048),
+      internalHost: z.string().min(1).max(255),
+      internalPort: z.int().min(1).max(65_535),
+      failureDomain: z.string().max(255),
+      version: z.string().max(64),
+      levels: z.strictObject({ min: featureLevel, max: featureLevel }).optional(),
+    }),
+  },
+  apply({ broker }, tables) {
+    const problem = registrationProblem(broker, tables)
+    if (problem !== undefined) return rejectWith(problem)
+    const known = tables.members.present(broker.id)
+    const member = { ...broker, membership: known?.membership ?? 'active', ...pendingStoreOf(known, tables) }
+    if (known !== undefined && sameBroker(known, member)) return doneWith({})
+    const applied = putMember(member, tables)
+    countFounder(broker.id, tables)
+    return applied
+  },
+})
+
+/**
+ * Requests that `store` take over the votes of the broker's lost store. An operation then moves them group by group.
+ * The newest store wins.
+ */
+const replaceStore = defineCommand({
+  kind: 'replaceStore',
+  level: 1,
+  effect: 'idempotent',
+  fields: { broker: FIELD.broker, store: FIELD.store.in },
+  apply({ broker, store }, tables) {
+    const known = tables.members.present(broker)
+    if (known === undefined) return rejectWith(unknownBroker(broker))
+    if (known.store === store || known.pendingStore === store) return doneWith({})
+    return putMember({ ...known, pendingStore: store }, tables)
+  },
+})
+
+/** Lets a drained broker receive replicas again. */
+const activateBroker = defineCommand({
+  kind: 'activateBroker',
+  level: 1,
+  effect: 'idempotent',
+  needs: 'operate',
+  fields: { broker: FIELD.broker },
+  apply({ broker }, tables) {
+    const member = tables.members.present(broker)
+    if (member === undefined) return rejectWith(noBroker(broker))
+    const running = tables.operations.runningOn(broker)
+    if (running !== undefined) return rejectWith(inProgress(`Broker ${broker}`, running.id))
+    if (member.membership === 'active') return doneWith({})
+    return putMember({ ...member, membership: 'active' }, tables)
+  },
+})
+
+export const CLUSTER_COMMANDS = [
+  formCluster,
+  renameCluster,
+  raiseLevel,
+  registerBroker,
+  replaceStore,
+  activateBroker,
+]
+
+function levelsOf(broker: BrokerInfo): LevelRange {
   return broker.levels ?? { min: 1, max: 1 }
 }
 
@@ -16,61 +153,47 @@ export function commonLevel(brokers: readonly BrokerInfo[]): number {
   return Math.min(...brokers.map((broker) => levelsOf(broker).max))
 }
 
-export function formCluster(command: CommandOf<'formCluster'>, tables: Tables): MetadataApplied {
-  if (tables.cluster.clusterId !== '')
-    return withoutEvents({ kind: 'already-formed', clusterId: tables.cluster.clusterId })
-  const { clusterId, level = 1, founders = [] } = command
-  tables.cluster = { ...tables.cluster, clusterId, level, awaitedFounders: founders }
-  return { outcome: { kind: 'formed', clusterId }, events: [{ kind: 'cluster-formed', clusterId }] }
-}
-
-export function renameCluster({ name }: CommandOf<'renameCluster'>, tables: Tables): MetadataApplied {
-  tables.cluster = { ...tables.cluster, name }
-  return withoutEvents({ kind: 'carried-out' })
-}
-
-/** Support is checked on apply, because a downgraded broker may register between the proposal and its slot. */
-export function raiseLevel({ level }: CommandOf<'raiseLevel'>, tables: Tables): MetadataApplied {
-  if (level <= tables.cluster.level) return OUTDATED
-  const older = tables.members.allPresent().filter((member) => levelsOf(member).max < level)
-  if (older.length > 0) {
-    const detail = `Feature level ${level} is not supported by broker ${older.map(({ id }) => id).join(', ')}.`
-    return refused({
-      code: 'upgrade-unfinished',
-      detail,
-      hint: 'Upgrade or remove these brokers, then retry.',
-    })
-  }
-  tables.cluster = { ...tables.cluster, level }
-  return withoutEvents({ kind: 'carried-out' })
-}
-
 /**
  * A member may change its addresses but not its store, because a new store does not remember the old one's promises.
- * A removed broker may return only with a new store.
+ * A removed broker may return only with a new store. The broker acts on the facts.
  */
-export function registerBroker({ broker }: CommandOf<'registerBroker'>, tables: Tables): MetadataApplied {
-  const { members } = tables
+function registrationProblem(broker: BrokerInfo, { members, cluster }: Tables): CommandProblem | undefined {
   const before = members.get(broker.id)
   if (before?.membership === 'removed' && before.store === broker.store)
-    return withoutEvents({ kind: 'removed', registered: before })
-  const { level } = tables.cluster
+    return {
+      code: 'internal',
+      detail: `Broker ${broker.id} was removed from the cluster, so its store cannot rejoin.`,
+      hint: 'Start it with an empty data folder to join again as a new broker.',
+      facts: { removed: true },
+    }
   const supported = levelsOf(broker)
-  if (level < supported.min || level > supported.max)
-    return withoutEvents({ kind: 'level-unsupported', level, supported })
-  const known = members.present(broker.id)
-  if (known !== undefined && known.store !== broker.store)
-    return withoutEvents({ kind: 'store-differs', registered: known })
-  if (before === undefined && members.size >= BROKERS_PER_CLUSTER_MAX) {
-    const detail = `A cluster has at most ${BROKERS_PER_CLUSTER_MAX} brokers.`
-    return refused({ code: 'overloaded', detail })
+  if (cluster.level < supported.min || cluster.level > supported.max) {
+    const detail = unsupportedLevel(cluster.level, supported).message
+    return { code: 'internal', detail, facts: { incompatible: true } }
   }
-  const member = { ...broker, membership: known?.membership ?? 'active', ...pendingStoreOf(known, tables) }
-  if (known !== undefined && sameBroker(known, member))
-    return withoutEvents({ kind: 'registered', broker: known })
-  const applied = putMember(member, tables)
-  countFounder(broker.id, tables)
-  return applied
+  if (before !== undefined && before.membership !== 'removed' && before.store !== broker.store)
+    return {
+      code: 'internal',
+      detail: `Broker ${broker.id} is registered with store ${before.store}, but now runs on a different data folder.`,
+      hint: 'Start it with its old data folder, or have its store replaced.',
+      facts: { registeredStore: before.store },
+    }
+  if (before !== undefined || members.size < BROKERS_PER_CLUSTER_MAX) return undefined
+  return { code: 'overloaded', detail: `A cluster has at most ${BROKERS_PER_CLUSTER_MAX} brokers.` }
+}
+
+/** Compares the fields that a registration may change. The store is not one of them. */
+export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
+  return (
+    a.publicUrl === b.publicUrl &&
+    a.internalHost === b.internalHost &&
+    a.internalPort === b.internalPort &&
+    a.failureDomain === b.failureDomain &&
+    a.levels?.min === b.levels?.min &&
+    a.levels?.max === b.levels?.max &&
+    a.version === b.version &&
+    a.pendingStore === b.pendingStore
+  )
 }
 
 /** A new cluster has no version to roll back to, so it takes the highest common level as soon as that is known. */
@@ -92,16 +215,7 @@ function pendingStoreOf(known: Member | undefined, { topics }: Tables): Pick<Mem
   return isElsewhere ? { pendingStore: known.store } : {}
 }
 
-/** Only records the request; an operation then moves the votes group by group. The newest store wins. */
-export function replaceStore({ broker, store }: CommandOf<'replaceStore'>, tables: Tables): MetadataApplied {
-  const known = tables.members.present(broker)
-  if (known === undefined) return refused(unknownBroker(broker))
-  if (known.store === store || known.pendingStore === store)
-    return withoutEvents({ kind: 'registered', broker: known })
-  return putMember({ ...known, pendingStore: store }, tables)
-}
-
 function putMember(broker: Member, { members }: Tables): MetadataApplied {
   members.put(broker)
-  return { outcome: { kind: 'registered', broker }, events: [{ kind: 'broker-changed', broker }] }
+  return doneWith({}, [{ kind: 'broker-changed', broker }])
 }

@@ -1,16 +1,17 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import { isInternalTopic, type PartitionPlacement, type Topic } from '../../../../base/topic.ts'
 import type { MemberTable } from '../tables/member-table.ts'
-import type { Problem } from '../outcomes.ts'
+import type { CommandProblem } from '../outcomes.ts'
 import { configProblem } from '../topic-config.ts'
 import type { TopicTable } from '../tables/topic-table.ts'
+import { invalidConfig } from './topic-checks.ts'
 
 /** Validates the target brokers of a move. */
 export function targetProblem(
   target: readonly BrokerId[],
   topic: Topic,
   members: MemberTable,
-): Problem | undefined {
+): CommandProblem | undefined {
   if (new Set(target).size < target.length) {
     const detail = 'A broker would hold two replicas of one partition.'
     return { code: 'not-enough-brokers', detail, hint: 'Name different brokers.' }
@@ -24,13 +25,10 @@ export function targetProblem(
         : `There is no broker ${broker}.`
     return { code: 'not-enough-brokers', detail, hint: 'List the brokers with GET /v1/brokers.' }
   }
-  const invalid = configProblem(topic.config, target.length)
-  return invalid === undefined
-    ? undefined
-    : { code: 'invalid-config', detail: invalid.detail, hint: invalid.hint }
+  return invalidConfig(configProblem(topic.config, target.length))
 }
 
-export function inProgress(subject: string, operation: string): Problem {
+export function inProgress(subject: string, operation: string): CommandProblem {
   return {
     code: 'reassignment-in-progress',
     detail: `${subject} is being changed by operation ${operation}.`,
@@ -38,7 +36,7 @@ export function inProgress(subject: string, operation: string): Problem {
   }
 }
 
-export function noBroker(broker: BrokerId): Problem {
+export function noBroker(broker: BrokerId): CommandProblem {
   return {
     code: 'not-found',
     detail: `There is no broker '${broker}'.`,
@@ -51,7 +49,7 @@ export function leavingProblem(
   broker: BrokerId,
   isForced: boolean,
   tables: { readonly topics: TopicTable; readonly members: MemberTable },
-): Problem | undefined {
+): CommandProblem | undefined {
   const others = tables.members.active().filter(({ id }) => id !== broker).length
   if (others === 0) {
     const detail = `Broker ${broker} is the only one that can hold replicas.`
@@ -71,7 +69,7 @@ function leavingOne(
   topic: Topic,
   { partition, replicas }: PartitionPlacement,
   about: { readonly others: number; readonly isForced: boolean; readonly broker: BrokerId },
-): Problem | undefined {
+): CommandProblem | undefined {
   const where = `Partition ${partition} of '${topic.name}'`
   if (about.isForced) {
     if (replicas.length > 1) return undefined

@@ -1,11 +1,7 @@
-import type { Replica } from '../../../../base/ids.ts'
-import { invariant } from '../../../../base/invariant.ts'
+import { z } from 'zod'
 import type { Member, PartitionPlacement } from '../../../../base/topic.ts'
 import { rememberFactor } from '../../placement/placement-change.ts'
-import { inProgress, noBroker } from './operation-checks.ts'
-import type { CommandOf } from '../commands.ts'
-import type { MemberTable } from '../tables/member-table.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
+import { doneWith, IGNORED, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import {
   isOnOtherStore,
   isReplacement,
@@ -13,37 +9,86 @@ import {
   type Replacement,
   type ReplaceOperation,
 } from '../store-replacement.ts'
-import type { Tables } from '../tables/tables.ts'
+import type { MemberTable } from '../tables/member-table.ts'
+import type { OperationEnd } from '../tables/operation-table.ts'
+import type { OperationStart, Tables } from '../tables/tables.ts'
+import { defineCommand, FIELD, keepsFactorAt } from './definition.ts'
+import { inProgress, noBroker } from './operation-checks.ts'
+
+/** The most groups in one `recoverUnsafely` command. */
+export const RECOVERED_GROUPS_MAX = 1_000
+
+/**
+ * Records that an operator made `broker` the only voter of these groups (docs/protocol.md#unsafe-recovery). The groups
+ * themselves have already changed. A recovery can take several commands with one `requestId`.
+ */
+const recoverUnsafely = defineCommand({
+  kind: 'recoverUnsafely',
+  level: 1,
+  effect: 'idempotent',
+  fields: {
+    requestId: FIELD.requestId,
+    broker: FIELD.broker,
+    store: FIELD.store,
+    groups: z
+      .array(z.strictObject({ group: FIELD.group, configuration: FIELD.whole }))
+      .max(RECOVERED_GROUPS_MAX)
+      .readonly(),
+    groupCount: FIELD.whole,
+    note: z.string().max(1_000),
+    isLast: z.boolean(),
+    keepsFactor: FIELD.keepsFactor,
+    atMs: FIELD.whole,
+  },
+  atLevel: keepsFactorAt,
+  apply(command, tables) {
+    const { topics, operations } = tables
+    const { broker, store, atMs, requestId, groupCount } = command
+    const subject = { kind: 'unsafe-recover', broker, store } as const
+    const operation =
+      operations.startedBy(requestId) ??
+      tables.beginOperation({ requestId, startedAtMs: atMs }, subject, groupCount)
+    if (operation.state !== 'running') return IGNORED
+    const events: MetadataEvent[] = []
+    for (const { group, configuration } of command.groups) {
+      const placement = topics.partition(group)?.placement
+      if (placement === undefined || placement.configuration >= configuration) continue
+      const { change } = placement
+      const moving = change === undefined ? undefined : operations.find(change.operation)
+      if (moving?.subject.kind === 'move-replicas' && moving.state === 'running')
+        operations.end(moving.id, { state: 'failed', atMs, problem: `Broker ${broker} goes on alone.` })
+      const alone = {
+        ...(command.keepsFactor === true ? rememberFactor(placement) : placement),
+        replicas: [broker],
+        configuration,
+        voters: [{ broker, store }],
+        learners: [],
+        change: undefined,
+      }
+      events.push(tables.changePlacement(alone))
+    }
+    operations.progress(operation.id, operation.stepsDone + command.groups.length)
+    if (!command.isLast) return doneWith({}, events)
+    const ended = operations.end(operation.id, { state: 'done', atMs, problem: command.note })
+    events.push({ kind: 'store-recovered', operation: ended })
+    return doneWith({ operation: ended.id }, events)
+  },
+})
+
+export const REPLACEMENT_COMMANDS = [recoverUnsafely]
 
 /** Starts the replacement of a broker's registered store. */
-export function startReplacement(
-  command: CommandOf<'startOperation'>,
-  wish: Replacement,
-  tables: Tables,
-): MetadataApplied {
+export function startReplacement(start: OperationStart, spec: Replacement, tables: Tables): MetadataApplied {
   const { topics, members, operations } = tables
-  const member = members.present(wish.broker)
-  if (member === undefined) return refused(noBroker(wish.broker))
-  if (member.pendingStore !== wish.store) return OUTDATED
-  const other = operations.runningOn(wish.broker)
-  if (other !== undefined) return refused(inProgress(`Broker ${wish.broker}`, other.id))
-  const partitionCount = [...onOtherStores(topics.all(), member, wish.store)].length
+  const member = members.present(spec.broker)
+  if (member === undefined) return rejectWith(noBroker(spec.broker))
+  if (member.pendingStore !== spec.store) return IGNORED
+  const other = operations.runningOn(spec.broker)
+  if (other !== undefined) return rejectWith(inProgress(`Broker ${spec.broker}`, other.id))
+  const partitionCount = [...onOtherStores(topics.all(), member, spec.store)].length
   // The metadata group is one more step.
-  const operation = tables.beginOperation(command, wish, partitionCount + 1)
-  return withoutEvents({ kind: 'operation', operation })
-}
-
-/** Pairs each voter with its store. Older commands have no stores. */
-export function votersOf({
-  replicas,
-  stores,
-}: CommandOf<'recordConfiguration'>): readonly Replica[] | undefined {
-  if (stores?.length !== replicas.length) return undefined
-  return replicas.map((broker, place) => {
-    const store = stores[place]
-    invariant(store !== undefined, 'Each replica comes with its store.')
-    return { broker, store }
-  })
+  const operation = tables.beginOperation(start, spec, partitionCount + 1)
+  return doneWith({ operation: operation.id })
 }
 
 /** Advances a replacement if this configuration gave the vote to the new store. */
@@ -72,66 +117,22 @@ export function isWanted({ subject }: ReplaceOperation, members: MemberTable): b
  * all brokers derive the same first configuration no matter when they create the group.
  */
 export function endReplacement(
-  { state, atMs, problem }: CommandOf<'endOperation'>,
-  operation: ReplaceOperation,
+  { id, subject: { broker, store } }: ReplaceOperation,
+  end: OperationEnd,
   { topics, members, operations }: Tables,
 ): MetadataApplied {
-  const { broker, store } = operation.subject
+  if (end.state !== 'done') return doneWith({ operation: operations.end(id, end).id })
   const before = members.present(broker)
-  const isDone = state === 'done'
-  if (isDone && (before === undefined || before.pendingStore !== store)) return OUTDATED
+  if (before?.pendingStore !== store) return IGNORED
   // Partitions may have been placed on the broker after this command was proposed.
-  if (isDone && before !== undefined && !onOtherStores(topics.all(), before, store).next().done)
-    return OUTDATED
-  const ended = operations.end(operation.id, { state, atMs, problem })
-  const outcome = { kind: 'operation', operation: ended } as const
-  if (!isDone || before === undefined) return withoutEvents(outcome)
+  if (!onOtherStores(topics.all(), before, store).next().done) return IGNORED
+  const operation = operations.end(id, end)
   // Omit the field instead of setting it to undefined, so that the member equals one restored from its row.
   const { pendingStore: _, ...known } = before
   const member: Member = { ...known, store }
   members.put(member)
-  return {
-    outcome,
-    events: [
-      { kind: 'broker-changed', broker: member },
-      { kind: 'store-recovered', operation: ended },
-    ],
-  }
-}
-
-/**
- * Records that an operator made one broker the only voter of its partitions (docs/protocol.md#unsafe-recovery). The
- * groups themselves have already changed.
- */
-export function recoverUnsafely(command: CommandOf<'recoverUnsafely'>, tables: Tables): MetadataApplied {
-  const { topics, operations } = tables
-  const { broker, store, atMs, requestId, groupCount } = command
-  const subject = { kind: 'unsafe-recover', broker, store } as const
-  const operation =
-    operations.startedBy(requestId) ??
-    tables.beginOperation({ requestId, startedAtMs: atMs }, subject, groupCount)
-  if (operation.state !== 'running') return OUTDATED
-  const events: MetadataEvent[] = []
-  for (const { group, configuration } of command.groups) {
-    const placement = topics.partition(group)?.placement
-    if (placement === undefined || placement.configuration >= configuration) continue
-    const { change } = placement
-    const moving = change === undefined ? undefined : operations.get(change.operation)
-    if (moving?.subject.kind === 'move-replicas' && moving.state === 'running')
-      operations.end(moving.id, { state: 'failed', atMs, problem: `Broker ${broker} goes on alone.` })
-    const alone = {
-      ...(command.keepsFactor === true ? rememberFactor(placement) : placement),
-      replicas: [broker],
-      configuration,
-      voters: [{ broker, store }],
-      learners: [],
-      change: undefined,
-    }
-    events.push({ kind: 'placement-changed', topic: topics.replace(alone), placement: alone })
-  }
-  operations.progress(operation.id, operation.stepsDone + command.groups.length)
-  if (!command.isLast) return { outcome: { kind: 'carried-out' }, events }
-  const ended = operations.end(operation.id, { state: 'done', atMs, problem: command.note })
-  events.push({ kind: 'store-recovered', operation: ended })
-  return { outcome: { kind: 'operation', operation: ended }, events }
+  return doneWith({ operation: id }, [
+    { kind: 'broker-changed', broker: member },
+    { kind: 'store-recovered', operation },
+  ])
 }

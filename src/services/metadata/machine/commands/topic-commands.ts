@@ -1,139 +1,258 @@
+import { z } from 'zod'
+import type { Author } from '../../../access/principal.ts'
+import { configError, requireLevel, SynodError } from '../../../../base/errors.ts'
 import { groupId, topicId } from '../../../../base/ids.ts'
-import { topicSettings } from '../../../../base/topic-settings.ts'
-import { replicationFactorOf, type PartitionPlacement, type Topic } from '../../../../base/topic.ts'
-import { partitionLimitProblem, withCreator } from '../../access/partition-limit.ts'
-import type { CommandOf, Replicas } from '../commands.ts'
-import { groupCountProblem, placementProblem, topicDifferences } from '../metadata-checks.ts'
-import type { TopicEntry } from '../tables/topic-table.ts'
-import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
+import { describeDifferences } from '../../../../base/settings.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import {
+  PARTITIONS_PER_TOPIC_MAX,
+  replicationFactorOf,
+  TOPIC_NAME_HINT,
+  type PartitionPlacement,
+  type Topic,
+} from '../../../../base/topic.ts'
+import { doneWith, rejectWith, type MetadataApplied, type MetadataEvent } from '../outcomes.ts'
 import type { Tables } from '../tables/tables.ts'
-import { changeProblem, configProblem, sameConfig } from '../topic-config.ts'
+import type { TopicEntry } from '../tables/topic-table.ts'
+import { changeProblem, configProblem, isTopicName, sameConfig, settingsAt } from '../topic-config.ts'
+import { defineCommand, FIELD, type ControllerView } from './definition.ts'
+import {
+  invalidConfig,
+  newPartitionsProblem,
+  revisionProblem,
+  topicDifferences,
+  topicGone,
+  type AskedTopic,
+  type Replicas,
+} from './topic-checks.ts'
 
-export function applyTopicCommand(
-  command: CommandOf<'createTopic' | 'alterTopic' | 'deleteTopic'>,
-  tables: Tables,
-): MetadataApplied {
-  const former = command.kind === 'deleteTopic' ? undefined : tables.formerRequests.get(command.requestId)
-  if (former !== undefined)
-    return withoutEvents({ kind: 'repeated', topicId: former.topicId, created: former.created })
-  switch (command.kind) {
-    case 'createTopic':
-      return create(command, tables)
-    case 'alterTopic':
-      return alter(command, tables)
-    case 'deleteTopic':
-      return remove(command, tables)
-  }
-}
+const { whole, requestId } = FIELD
+const topicName = z.string().refine(isTopicName)
+const replicasByPartition = z.array(FIELD.replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readonly()
 
-function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataApplied {
-  const existing = tables.topics.get(command.name)
-  if (existing !== undefined) return compare(existing, command)
-  const replicationFactor = command.partitions[0]!.length
-  const problem =
-    newPartitionsProblem(0, command.partitions, replicationFactor, tables) ??
-    partitionLimitProblem(command.by, command.partitions.length, tables)
-  if (problem !== undefined) return refused(problem)
-  const invalid = configProblem(command.config, replicationFactor)
-  if (invalid !== undefined)
-    return refused({ code: 'invalid-config', detail: invalid.detail, hint: invalid.hint })
-  const { name, config, createdAtMs, requestId } = command
-  const id = topicId(`t${tables.allocate('nextTopic')}`)
-  const partitions = newPartitions(0, command.partitions, tables)
-  const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
-  tables.topics.put(
-    withCreator({ topic, createdBy: requestId, alteredBy: undefined }, command.by, partitions.length),
+/** Checks only types. topic-config.ts checks the bounds, with messages for users. */
+const configChange = z
+  .strictObject(
+    topicSettings.map<{ [Name in keyof TopicConfig]: z.ZodType<TopicConfig[Name]> }>((setting) => {
+      if (setting.kind === 'flag') return z.boolean()
+      if (setting.kind === 'word') return z.enum(setting.words)
+      return setting.nullMeans === undefined ? whole : whole.nullable()
+    }),
   )
-  return {
-    outcome: { kind: 'created', topic },
-    events: [{ kind: 'partitions-created', topic, placements: partitions }],
-  }
+  .partial()
+
+interface TopicRequest {
+  readonly name: string
+  readonly requestId: string
+  readonly config: Partial<TopicConfig>
+  /** The total number. Null, here and in the other fields of a request, means that the client did not specify it. */
+  readonly partitions: number | null
 }
 
-/** A duplicate of the command that created the topic returns 'created' again. */
-function compare(
-  { topic, createdBy }: TopicEntry,
-  { requestId, asked }: CommandOf<'createTopic'>,
-): MetadataApplied {
-  if (createdBy === requestId) return withoutEvents({ kind: 'created', topic })
-  const differences = topicDifferences(topic, asked)
-  return withoutEvents(
-    differences.length === 0
-      ? { kind: 'exists-same', topic }
-      : { kind: 'exists-different', topic, differences },
-  )
-}
-
-function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplied {
-  const { name, requestId, ifRevision, addPartitions } = command
-  const entry = tables.topics.get(name)
-  if (entry === undefined) return withoutEvents({ kind: 'not-found', name })
-  const { topic } = entry
-  if (entry.alteredBy === requestId) return withoutEvents({ kind: 'altered', topic })
-  if (ifRevision !== undefined && ifRevision !== topic.revision)
-    return withoutEvents({ kind: 'etag-mismatch', topic })
-  const replicationFactor = replicationFactorOf(topic.partitions[0]!)
-  const config = topicSettings.merge(topic.config, command.config ?? {})
-  const invalid = changeProblem(topic.config, config, replicationFactor)
-  if (invalid !== undefined)
-    return refused({ code: 'invalid-config', detail: invalid.detail, hint: invalid.hint })
-  if (addPartitions !== undefined) {
-    const before = topic.partitions.length
-    if (addPartitions.after !== before) return withoutEvents({ kind: 'partitions-differ', topic })
+const createTopic = defineCommand({
+  kind: 'createTopic',
+  level: 1,
+  effect: 'idempotent',
+  needs: 'manage',
+  fields: {
+    name: topicName,
+    requestId,
+    createdAtMs: whole,
+    partitions: replicasByPartition,
+    // Complete, except for settings above the feature level at which the command was proposed.
+    config: configChange.transform((given) => topicSettings.merge(DEFAULT_TOPIC_CONFIG, given)),
+    // If the topic exists, only the values that the client specified are compared.
+    asked: z.strictObject({
+      partitions: whole.optional(),
+      replicationFactor: whole.optional(),
+      config: configChange,
+    }),
+  },
+  prepare(request: TopicRequest & { readonly replicationFactor: number | null }, controller) {
+    const { name } = request
+    if (!isTopicName(name))
+      throw new SynodError('invalid-parameter', `'${name}' is not a topic name.`, { hint: TOPIC_NAME_HINT })
+    const existing = controller.metadata.topic(name)
+    // An existing topic keeps its placement.
+    const partitions =
+      existing?.partitions.map(({ replicas }) => replicas) ??
+      controller.place(request.partitions ?? 1, request.replicationFactor)
+    const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
+    const factor =
+      existing === undefined ? partitions[0]!.length : replicationFactorOf(existing.partitions[0]!)
+    const problem = configProblem(config, factor)
+    if (problem !== undefined) throw configError(problem)
+    const asked = {
+      partitions: request.partitions ?? undefined,
+      replicationFactor: request.replicationFactor ?? undefined,
+      config: request.config,
+    }
+    return { name, requestId: request.requestId, createdAtMs: controller.wallMs(), partitions, config, asked }
+  },
+  atLevel({ name, config, asked }, level) {
+    if (name.startsWith('_')) requireLevel(level, 2, 'A topic name that begins with an underscore')
+    return { asked: { ...asked, config: settingsAt(level, asked.config) }, config: settingsAt(level, config) }
+  },
+  apply(command, tables) {
+    const { name, config, createdAtMs, by } = command
+    const former = formerResult(command.requestId, tables)
+    if (former !== undefined) return former
+    const existing = tables.topics.get(name)
+    if (existing?.createdBy === command.requestId)
+      return doneWith({ created: true, topicId: existing.topic.id })
+    if (existing !== undefined) return compare(existing.topic, command.asked)
+    const replicationFactor = command.partitions[0]!.length
     const problem =
-      newPartitionsProblem(before, addPartitions.replicas, replicationFactor, tables) ??
-      partitionLimitProblem(command.by, addPartitions.replicas.length, tables)
-    if (problem !== undefined) return refused(problem)
-  }
-  const isConfigSame = sameConfig(topic.config, config)
-  if (isConfigSame && addPartitions === undefined) return withoutEvents({ kind: 'unchanged', topic })
-  const added = newPartitions(topic.partitions.length, addPartitions?.replicas ?? [], tables)
-  const altered: Topic = {
-    ...topic,
-    config,
-    partitions: [...topic.partitions, ...added],
-    revision: topic.revision + 1,
-  }
-  rememberAlteration(entry, tables)
-  tables.topics.put(withCreator({ ...entry, topic: altered, alteredBy: requestId }, command.by, added.length))
-  const events: MetadataEvent[] = []
-  if (!isConfigSame) events.push({ kind: 'topic-altered', topic: altered })
-  if (added.length > 0) events.push({ kind: 'partitions-created', topic: altered, placements: added })
-  return { outcome: { kind: 'altered', topic: altered }, events }
+      newPartitionsProblem({ before: 0, added: command.partitions, replicationFactor, by }, tables) ??
+      invalidConfig(configProblem(config, replicationFactor))
+    if (problem !== undefined) return rejectWith(problem)
+    const id = topicId(`t${tables.allocate('nextTopic')}`)
+    const partitions = newPartitions(0, command.partitions, tables)
+    const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
+    const entry = { topic, createdBy: command.requestId, alteredBy: undefined }
+    tables.topics.put(withCreator(entry, by, partitions.length))
+    return doneWith({ created: true, topicId: id }, [
+      { kind: 'partitions-created', topic, placements: partitions },
+    ])
+  },
+})
+
+const alterTopic = defineCommand({
+  kind: 'alterTopic',
+  level: 1,
+  effect: 'idempotent',
+  needs: 'manage',
+  fields: {
+    name: topicName,
+    requestId,
+    ifRevision: whole.optional(),
+    config: configChange.optional(),
+    // Applies only if the topic has exactly `after` partitions.
+    addPartitions: z.strictObject({ after: whole, replicas: replicasByPartition }).optional(),
+  },
+  prepare(request: TopicRequest & { readonly ifRevision: number | null }, controller) {
+    const { name, partitions } = existingTopic(request.name, controller)
+    const before = partitions.length
+    const asked = request.partitions ?? before
+    if (asked < before) {
+      const detail = `Topic '${name}' has ${before} partitions and cannot shrink to ${asked}.`
+      const hint = 'Partitions can only be added. Create a new topic instead.'
+      throw new SynodError('invalid-config', detail, { hint })
+    }
+    const factor = replicationFactorOf(partitions[0]!)
+    return {
+      name,
+      requestId: request.requestId,
+      ifRevision: request.ifRevision ?? undefined,
+      config: request.config,
+      addPartitions:
+        asked > before
+          ? { after: before, replicas: controller.place(asked - before, factor, before) }
+          : undefined,
+    }
+  },
+  atLevel: ({ config }, level) => ({ config: config && settingsAt(level, config) }),
+  apply(command, tables) {
+    const { name, addPartitions, by } = command
+    const former = formerResult(command.requestId, tables)
+    if (former !== undefined) return former
+    const entry = tables.topics.get(name)
+    if (entry === undefined) return rejectWith(topicGone(name))
+    const { topic } = entry
+    const result = { topicId: topic.id }
+    if (entry.alteredBy === command.requestId) return doneWith(result)
+    const before = topic.partitions.length
+    const replicationFactor = replicationFactorOf(topic.partitions[0]!)
+    const config = topicSettings.merge(topic.config, command.config ?? {})
+    const problem =
+      revisionProblem(topic, command.ifRevision) ??
+      invalidConfig(changeProblem(topic.config, config, replicationFactor))
+    if (problem !== undefined) return rejectWith(problem)
+    if (addPartitions !== undefined) {
+      if (addPartitions.after !== before) {
+        const detail = `Topic '${name}' received new partitions in the meantime.`
+        return rejectWith({ code: 'etag-mismatch', detail, hint: 'Read the topic again, then retry.' })
+      }
+      const misfit = newPartitionsProblem(
+        { before, added: addPartitions.replicas, replicationFactor, by },
+        tables,
+      )
+      if (misfit !== undefined) return rejectWith(misfit)
+    }
+    const isConfigSame = sameConfig(topic.config, config)
+    if (isConfigSame && addPartitions === undefined) return doneWith(result)
+    const added = newPartitions(before, addPartitions?.replicas ?? [], tables)
+    const partitions = [...topic.partitions, ...added]
+    const altered: Topic = { ...topic, config, partitions, revision: topic.revision + 1 }
+    rememberAlteration(entry, tables)
+    tables.topics.put(
+      withCreator({ ...entry, topic: altered, alteredBy: command.requestId }, by, added.length),
+    )
+    const events: MetadataEvent[] = []
+    if (!isConfigSame) events.push({ kind: 'topic-altered', topic: altered })
+    if (added.length > 0) events.push({ kind: 'partitions-created', topic: altered, placements: added })
+    return doneWith(result, events)
+  },
+})
+
+const deleteTopic = defineCommand({
+  kind: 'deleteTopic',
+  level: 1,
+  // A repeated request could hit a new topic of the same name.
+  effect: 'not-idempotent',
+  needs: 'manage',
+  fields: { name: topicName, ifRevision: whole.optional(), topicId: FIELD.topicId.optional() },
+  prepare: (
+    { name, ifRevision }: { readonly name: string; readonly ifRevision: number | null },
+    controller,
+  ) => ({
+    name,
+    ifRevision: ifRevision ?? undefined,
+    topicId: existingTopic(name, controller).id,
+  }),
+  apply({ name, ifRevision, topicId: meant }, tables) {
+    const entry = tables.topics.get(name)
+    if (entry === undefined || (meant !== undefined && meant !== entry.topic.id))
+      return rejectWith(topicGone(name))
+    const { topic, createdBy } = entry
+    const problem = revisionProblem(topic, ifRevision)
+    if (problem !== undefined) return rejectWith(problem)
+    tables.formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
+    rememberAlteration(entry, tables)
+    tables.topics.delete(name)
+    const groups = topic.partitions.map((placement) => placement.group)
+    return doneWith({ topicId: topic.id }, [{ kind: 'topic-deleted', topic, groups }])
+  },
+})
+
+export const TOPIC_COMMANDS = [createTopic, alterTopic, deleteTopic]
+
+function existingTopic(name: string, { metadata }: ControllerView): Topic {
+  const topic = metadata.topic(name)
+  if (topic !== undefined) return topic
+  throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
 }
 
-function remove(
-  { name, ifRevision, topicId: meant }: CommandOf<'deleteTopic'>,
-  tables: Tables,
-): MetadataApplied {
-  const { topics, formerRequests } = tables
-  const entry = topics.get(name)
-  if (entry === undefined || (meant !== undefined && meant !== entry.topic.id))
-    return withoutEvents({ kind: 'not-found', name })
-  const { topic, createdBy } = entry
-  if (ifRevision !== undefined && ifRevision !== topic.revision)
-    return withoutEvents({ kind: 'etag-mismatch', topic })
-  formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
-  rememberAlteration(entry, tables)
-  topics.delete(name)
-  const groups = topic.partitions.map((placement) => placement.group)
-  return { outcome: { kind: 'deleted', topic }, events: [{ kind: 'topic-deleted', topic, groups }] }
+/** The result of a duplicate whose topic has since been changed or deleted. */
+function formerResult(id: string, { formerRequests }: Tables): MetadataApplied | undefined {
+  const former = formerRequests.find(id)
+  return former && doneWith({ created: former.created, topicId: former.topicId })
+}
+
+function compare(topic: Topic, asked: AskedTopic): MetadataApplied {
+  const differences = topicDifferences(topic, asked)
+  if (differences.length === 0) return doneWith({ created: false, topicId: topic.id })
+  return rejectWith({
+    code: 'topic-config-differs',
+    detail: `Topic '${topic.name}' exists with different settings (${describeDifferences(differences)}).`,
+    hint: `Change it with PATCH /v1/topics/${topic.name} or \`synod topic set\`, or omit the settings that may differ.`,
+    facts: { differences },
+  })
 }
 
 function rememberAlteration({ topic, alteredBy }: TopicEntry, { formerRequests }: Tables): void {
   if (alteredBy !== undefined)
     formerRequests.remember({ requestId: alteredBy, topicId: topic.id, created: false })
-}
-
-function newPartitionsProblem(before: number, added: Replicas, replicationFactor: number, tables: Tables) {
-  const { members, topics, cluster } = tables
-  const count = {
-    before,
-    added: added.length,
-    inCluster: topics.partitionCount,
-    nextGroup: cluster.nextGroup,
-  }
-  return placementProblem(added, replicationFactor, members) ?? groupCountProblem(count)
 }
 
 function newPartitions(first: number, replicas: Replicas, tables: Tables): PartitionPlacement[] {
@@ -146,4 +265,14 @@ function newPartitions(first: number, replicas: Replicas, tables: Tables): Parti
     learners: [],
     change: undefined,
   }))
+}
+
+/**
+ * Charges new partitions to the author, even in another principal's topic. Otherwise a principal could escape
+ * its limit there, or use up that of another. Only keys and issuers can have a limit, so other authors are not recorded.
+ */
+function withCreator(entry: TopicEntry, by: Author | undefined, added: number): TopicEntry {
+  if (by === undefined || !by.principal.includes(':') || added === 0) return entry
+  const { creators = {} } = entry
+  return { ...entry, creators: { ...creators, [by.principal]: (creators[by.principal] ?? 0) + added } }
 }

@@ -2,6 +2,7 @@ import type { Credentials } from '../../../access/authenticator.ts'
 import type { Issuer } from '../../../access/issuers.ts'
 import type { Key } from '../../../access/keys.ts'
 import { ANONYMOUS } from '../../../access/principal.ts'
+import { JsonTable } from './json-table.ts'
 
 /** The entry of callers without credentials, until an administrator alters it. */
 const DEFAULT_ANONYMOUS: Key = {
@@ -14,86 +15,55 @@ const DEFAULT_ANONYMOUS: Key = {
   revision: 0,
 }
 
-/** The cluster's keys, indexed by id and by hash, and its issuers. */
-export class AccessTable implements Credentials {
-  readonly #keys = new Map<string, Key>()
-  readonly #byHash = new Map<string, Key>()
-  readonly #changedKeys = new Set<string>()
-  #issuers: readonly Issuer[] = []
-  readonly #changedIssuers = new Set<string>()
+class KeyTable extends JsonTable<string, Key> {
+  /** Without the anonymous entry. */
+  readonly byHash = new Map<string, Key>()
 
-  get isEmpty(): boolean {
-    return this.keyCount === 0 && this.#issuers.length === 0
+  /** Sorted by id. */
+  all(): readonly Key[] {
+    return [...this.entries.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
   }
 
-  /** Without the anonymous entry. */
-  get keyCount(): number {
-    return this.#byHash.size
+  protected override reindex(before: Key | undefined, after: Key | undefined): void {
+    if (before !== undefined) this.byHash.delete(before.hash)
+    if (after !== undefined && after.id !== ANONYMOUS) this.byHash.set(after.hash, after)
+  }
+}
+
+class IssuerTable extends JsonTable<string, Issuer> {
+  /** Sorted by name. */
+  all: readonly Issuer[] = []
+
+  protected override reindex(before: Issuer | undefined, after: Issuer | undefined): void {
+    const others = this.all.filter((issuer) => issuer !== before)
+    this.all = others.concat(after ?? []).sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+}
+
+/** The cluster's keys and issuers. */
+export class AccessTable implements Credentials {
+  readonly keyTable = new KeyTable({ tag: 6, keyOf: ({ id }) => id })
+  readonly issuerTable = new IssuerTable({ tag: 7, keyOf: ({ name }) => name })
+
+  get isEmpty(): boolean {
+    return this.keyTable.byHash.size === 0 && this.issuerTable.size === 0
   }
 
   key(id: string): Key | undefined {
-    return this.#keys.get(id) ?? (id === ANONYMOUS ? DEFAULT_ANONYMOUS : undefined)
+    return this.keyTable.get(id) ?? (id === ANONYMOUS ? DEFAULT_ANONYMOUS : undefined)
   }
 
   keyByHash(hash: string): Key | undefined {
-    return this.#byHash.get(hash)
+    return this.keyTable.byHash.get(hash)
   }
 
   /** Sorted by id. Includes the anonymous entry only if it was altered. */
   keys(): readonly Key[] {
-    return [...this.#keys.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
-  }
-
-  putKey(key: Key): void {
-    this.restoreKey(key)
-    this.#changedKeys.add(key.id)
-  }
-
-  restoreKey(key: Key): void {
-    this.#keys.set(key.id, key)
-    if (key.id !== ANONYMOUS) this.#byHash.set(key.hash, key)
-  }
-
-  deleteKey({ id, hash }: Key): void {
-    this.#keys.delete(id)
-    this.#byHash.delete(hash)
-    this.#changedKeys.add(id)
-  }
-
-  /** The keys that changed since the last call; undefined means revoked. */
-  takeChangedKeys(): readonly (readonly [id: string, key: Key | undefined])[] {
-    const changed = [...this.#changedKeys].map((id) => [id, this.#keys.get(id)] as const)
-    this.#changedKeys.clear()
-    return changed
+    return this.keyTable.all()
   }
 
   /** Sorted by name. Each change replaces the array. */
   issuers(): readonly Issuer[] {
-    return this.#issuers
-  }
-
-  issuer(name: string): Issuer | undefined {
-    return this.#issuers.find((issuer) => issuer.name === name)
-  }
-
-  putIssuer(issuer: Issuer): void {
-    this.deleteIssuer(issuer.name)
-    this.restoreIssuer(issuer)
-  }
-
-  restoreIssuer(issuer: Issuer): void {
-    this.#issuers = [...this.#issuers, issuer].sort((a, b) => (a.name < b.name ? -1 : 1))
-  }
-
-  deleteIssuer(name: string): void {
-    this.#issuers = this.#issuers.filter((issuer) => issuer.name !== name)
-    this.#changedIssuers.add(name)
-  }
-
-  /** The issuers that changed since the last call; undefined means deleted. */
-  takeChangedIssuers(): readonly (readonly [name: string, issuer: Issuer | undefined])[] {
-    const changed = [...this.#changedIssuers].map((name) => [name, this.issuer(name)] as const)
-    this.#changedIssuers.clear()
-    return changed
+    return this.issuerTable.all
   }
 }

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
 import type { Operation, OperationState } from '../../port/operation.ts'
+import { JsonTable, numberBytes } from './json-table.ts'
 
 /** Further operations are rejected with 'overloaded'. */
 export const OPERATIONS_RUNNING_MAX = 1_000
@@ -8,35 +9,39 @@ export const OPERATIONS_RUNNING_MAX = 1_000
 export const OPERATIONS_KEPT_MAX = 1_000
 
 /** An operation with the id of the request that started it, to detect duplicates. */
-export interface OperationEntry {
+interface OperationEntry {
   readonly operation: Operation
   readonly startedBy: string
 }
 
-export function operationId(number: number): string {
-  return `op${number}`
+export interface OperationEnd {
+  readonly state: Exclude<OperationState, 'running'>
+  readonly atMs: number
+  readonly problem?: string | undefined
 }
 
-export function operationNumber(id: string): number {
-  return Number(id.slice(2))
-}
-
-/** All operations, oldest first. */
-export class OperationTable {
-  readonly #entries = new Map<string, OperationEntry>()
+/** All operations, oldest first. An id is 'op' and a number. */
+export class OperationTable extends JsonTable<string, OperationEntry> {
   readonly #running = new Map<string, Operation>()
-  readonly #changed = new Set<string>()
 
-  get(id: string): Operation | undefined {
-    return this.#entries.get(id)?.operation
+  constructor() {
+    super({
+      tag: 4,
+      keyOf: ({ operation }) => operation.id,
+      keyBytes: (id) => numberBytes(Number(id.slice(2)), 4),
+      complete: ({ operation, startedBy }) => ({
+        operation: { ...operation, endedAtMs: operation.endedAtMs, problem: operation.problem },
+        startedBy,
+      }),
+    })
+  }
+
+  find(id: string): Operation | undefined {
+    return this.get(id)?.operation
   }
 
   all(): readonly Operation[] {
-    return this.entries().map(({ operation }) => operation)
-  }
-
-  entries(): readonly OperationEntry[] {
-    return [...this.#entries.values()]
+    return Array.from(this.entries.values(), ({ operation }) => operation)
   }
 
   running(): readonly Operation[] {
@@ -44,7 +49,7 @@ export class OperationTable {
   }
 
   startedBy(requestId: string): Operation | undefined {
-    for (const { operation, startedBy } of this.#entries.values())
+    for (const { operation, startedBy } of this.entries.values())
       if (startedBy === requestId) return operation
     return undefined
   }
@@ -53,69 +58,39 @@ export class OperationTable {
     return this.running().find(({ subject }) => 'broker' in subject && subject.broker === broker)
   }
 
-  start(entry: OperationEntry): void {
-    invariant(!this.#entries.has(entry.operation.id), 'An operation starts once.')
-    this.#put(entry)
-  }
-
   /** `stepsDone` never falls. */
   progress(id: string, stepsDone: number): void {
-    const entry = this.#running.has(id) ? this.#entries.get(id) : undefined
+    const entry = this.#running.has(id) ? this.get(id) : undefined
     if (entry === undefined || stepsDone <= entry.operation.stepsDone) return
     const { stepsTotal } = entry.operation
-    this.#put({
+    this.put({
       ...entry,
       operation: { ...entry.operation, stepsDone: Math.min(stepsDone, stepsTotal) },
     })
   }
 
-  end(
-    id: string,
-    ended: {
-      readonly state: Exclude<OperationState, 'running'>
-      readonly atMs: number
-      readonly problem?: string | undefined
-    },
-  ): Operation {
-    const entry = this.#entries.get(id)
+  end(id: string, { state, atMs, problem }: OperationEnd): Operation {
+    const entry = this.get(id)
     invariant(entry?.operation.state === 'running', 'Only a running operation can end.', id)
     const { operation } = entry
-    const stepsDone = ended.state === 'done' ? operation.stepsTotal : operation.stepsDone
-    const { state, atMs, problem } = ended
+    const stepsDone = state === 'done' ? operation.stepsTotal : operation.stepsDone
     const after: Operation = { ...operation, state, stepsDone, endedAtMs: atMs, problem }
-    this.#put({ ...entry, operation: after })
+    this.put({ ...entry, operation: after })
     this.#forgetOldest()
     return after
   }
 
-  /** Entries must be restored oldest first. */
-  restore(entry: OperationEntry): void {
-    this.#put(entry)
-    this.#changed.clear()
-  }
-
-  /** The entries that changed since the last call; undefined means deleted. */
-  takeChanged(): readonly (readonly [id: string, entry: OperationEntry | undefined])[] {
-    const changed = [...this.#changed].map((id) => [id, this.#entries.get(id)] as const)
-    this.#changed.clear()
-    return changed
-  }
-
-  #put(entry: OperationEntry): void {
-    const { operation } = entry
-    this.#entries.set(operation.id, entry)
-    if (operation.state === 'running') this.#running.set(operation.id, operation)
-    else this.#running.delete(operation.id)
-    this.#changed.add(operation.id)
+  protected override reindex(before: OperationEntry | undefined, after: OperationEntry | undefined): void {
+    if (after?.operation.state === 'running') this.#running.set(after.operation.id, after.operation)
+    else if (before !== undefined) this.#running.delete(before.operation.id)
   }
 
   #forgetOldest(): void {
-    let spare = this.#entries.size - this.#running.size - OPERATIONS_KEPT_MAX
-    for (const [id, { operation }] of this.#entries) {
+    let spare = this.size - this.#running.size - OPERATIONS_KEPT_MAX
+    for (const [id, { operation }] of this.entries) {
       if (spare <= 0) return
       if (operation.state === 'running') continue
-      this.#entries.delete(id)
-      this.#changed.add(id)
+      this.delete(id)
       spare--
     }
   }

@@ -1,5 +1,6 @@
 import type { TopicId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
+import { JsonTable, numberBytes } from './json-table.ts'
 
 /** The oldest requests are dropped first. Retries come within seconds, in which far fewer topics change. */
 export const FORMER_REQUESTS_MAX = 4_000
@@ -18,43 +19,29 @@ export interface FormerRequest {
  * Detects late duplicates, which would otherwise recreate a deleted topic or undo a newer change. A topic's own row
  * covers only the request that created it and the last one that altered it.
  */
-export class FormerRequests {
-  /** Oldest first. */
-  readonly #entries = new Map<string, FormerRequest>()
-  readonly #changed = new Map<number, FormerRequest | undefined>()
-  #next = 1
+export class FormerRequests extends JsonTable<number, FormerRequest> {
+  readonly #byId = new Map<string, FormerRequest>()
+  #lastNumber = 0
 
-  get(requestId: string): FormerRequest | undefined {
-    return this.#entries.get(requestId)
+  constructor() {
+    super({ tag: 5, keyOf: ({ number }) => number, keyBytes: (number) => numberBytes(number, 6) })
   }
 
-  entries(): readonly FormerRequest[] {
-    return [...this.#entries.values()]
+  find(requestId: string): FormerRequest | undefined {
+    return this.#byId.get(requestId)
   }
 
   remember(request: Omit<FormerRequest, 'number'>): void {
-    if (this.#entries.has(request.requestId)) return
-    const entry = { number: this.#next++, ...request }
-    this.#entries.set(entry.requestId, entry)
-    this.#changed.set(entry.number, entry)
-    for (const { requestId, number } of this.#entries.values()) {
-      if (this.#entries.size <= FORMER_REQUESTS_MAX) return
-      this.#entries.delete(requestId)
-      this.#changed.set(number, undefined)
-    }
+    if (this.#byId.has(request.requestId)) return
+    this.put({ number: this.#lastNumber + 1, ...request })
+    if (this.size > FORMER_REQUESTS_MAX) this.delete(this.entries.keys().next().value!)
   }
 
-  /** Entries must be restored oldest first. */
-  restore(entry: FormerRequest): void {
-    invariant(entry.number >= this.#next, 'Former requests are read in the order of their numbers.')
-    this.#entries.set(entry.requestId, entry)
-    this.#next = entry.number + 1
-  }
-
-  /** The entries that changed since the last call; undefined means deleted. */
-  takeChanged(): readonly (readonly [number: number, entry: FormerRequest | undefined])[] {
-    const changed = [...this.#changed]
-    this.#changed.clear()
-    return changed
+  protected override reindex(before: FormerRequest | undefined, after: FormerRequest | undefined): void {
+    if (before !== undefined) this.#byId.delete(before.requestId)
+    if (after === undefined) return
+    invariant(after.number > this.#lastNumber, 'Former requests are added in the order of their numbers.')
+    this.#byId.set(after.requestId, after)
+    this.#lastNumber = after.number
   }
 }

@@ -1,12 +1,15 @@
 import type { BrokerId } from '../../../../base/ids.ts'
+import type { PartitionPlacement } from '../../../../base/topic.ts'
+import type { MetadataEvent } from '../outcomes.ts'
 import type { Operation, OperationSubject } from '../../port/operation.ts'
 import { AccessTable } from './access-table.ts'
+import { JsonTable } from './json-table.ts'
 import { MemberTable } from './member-table.ts'
-import { operationId, OperationTable } from './operation-table.ts'
+import { OperationTable } from './operation-table.ts'
 import { FormerRequests } from './request-history.ts'
 import { TopicTable } from './topic-table.ts'
 
-export interface ClusterEntry {
+interface ClusterEntry {
   /** Empty until the cluster is formed. */
   readonly clusterId: string
   /** Absent until an operator sets it. */
@@ -20,21 +23,47 @@ export interface ClusterEntry {
   readonly nextOperation: number
 }
 
-/** The state that commands change. Entries are immutable: a change replaces them. */
+export interface OperationStart {
+  readonly requestId: string
+  readonly startedAtMs: number
+}
+
+const UNFORMED: ClusterEntry = {
+  clusterId: '',
+  level: 1,
+  awaitedFounders: [],
+  nextGroup: 1,
+  nextTopic: 1,
+  nextOperation: 1,
+}
+
+/** The state that commands change. */
 export class Tables {
-  cluster: ClusterEntry = {
-    clusterId: '',
-    level: 1,
-    awaitedFounders: [],
-    nextGroup: 1,
-    nextTopic: 1,
-    nextOperation: 1,
-  }
-  readonly topics = new TopicTable()
+  /** One row, whose key is just the tag. */
+  readonly #cluster = new JsonTable<'', ClusterEntry>({ tag: 1, keyOf: () => '' })
   readonly members = new MemberTable()
+  readonly topics = new TopicTable()
   readonly operations = new OperationTable()
   readonly formerRequests = new FormerRequests()
   readonly access = new AccessTable()
+  /** Tags 1 to 7 are taken. The cluster comes first, because its row holds the feature level. */
+  readonly all = [
+    this.#cluster,
+    this.members,
+    this.operations,
+    this.formerRequests,
+    this.topics,
+    this.access.keyTable,
+    this.access.issuerTable,
+  ]
+
+  get cluster(): ClusterEntry {
+    return this.#cluster.get('') ?? UNFORMED
+  }
+
+  set cluster(entry: ClusterEntry) {
+    this.#cluster.put(entry)
+  }
 
   /** Reserves `count` ids and returns the first. Ids are never reused. */
   allocate(counter: 'nextGroup' | 'nextTopic' | 'nextOperation', count = 1): number {
@@ -43,13 +72,17 @@ export class Tables {
     return first
   }
 
+  changePlacement(placement: PartitionPlacement): MetadataEvent {
+    return { kind: 'placement-changed', topic: this.topics.replace(placement), placement }
+  }
+
   beginOperation(
-    { requestId, startedAtMs }: { readonly requestId: string; readonly startedAtMs: number },
+    { requestId, startedAtMs }: OperationStart,
     subject: OperationSubject,
     stepsTotal: number,
   ): Operation {
     const operation: Operation = {
-      id: operationId(this.allocate('nextOperation')),
+      id: `op${this.allocate('nextOperation')}`,
       subject,
       state: 'running',
       stepsDone: 0,
@@ -58,7 +91,7 @@ export class Tables {
       endedAtMs: undefined,
       problem: undefined,
     }
-    this.operations.start({ operation, startedBy: requestId })
+    this.operations.put({ operation, startedBy: requestId })
     return operation
   }
 }

@@ -1,8 +1,16 @@
 import type { BrokerId, GroupId } from '../../../../base/ids.ts'
 import { invariant } from '../../../../base/invariant.ts'
-import { isInternalTopic, type PartitionPlacement, type Topic, type TopicQuery } from '../../../../base/topic.ts'
+import {
+  isInternalTopic,
+  type PartitionPlacement,
+  type Topic,
+  type TopicQuery,
+} from '../../../../base/topic.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../../../base/topic-settings.ts'
 import { suggestName } from '../../../../base/did-you-mean.ts'
 import { assignedBrokers } from '../../placement/placement-change.ts'
+import { settingsAt } from '../topic-config.ts'
+import { JsonTable } from './json-table.ts'
 
 /**
  * A suggestion compares about this many letters of the neighbouring names, so its cost does not grow with the cluster.
@@ -29,22 +37,28 @@ export interface TopicEntry {
 const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
 
 /** All topics, indexed by name and by group. */
-export class TopicTable {
-  readonly #entries = new Map<string, TopicEntry>()
+export class TopicTable extends JsonTable<string, TopicEntry> {
   /** All names, sorted by code unit. */
   readonly #names: string[] = []
   readonly #partitions = new Map<GroupId, { readonly topic: Topic; readonly placement: PartitionPlacement }>()
   readonly #loads = new Map<BrokerId, AssignedLoad>()
   readonly #createdCounts = new Map<string, number>()
   readonly #changing = new Set<GroupId>()
-  readonly #changed = new Set<string>()
+
+  constructor() {
+    super({
+      tag: 3,
+      keyOf: ({ topic }) => topic.name,
+      complete: completeEntry,
+      atLevel: (entry, level) => ({
+        ...entry,
+        topic: { ...entry.topic, config: settingsAt(level, entry.topic.config) },
+      }),
+    })
+  }
 
   get partitionCount(): number {
     return this.#partitions.size
-  }
-
-  get(name: string): TopicEntry | undefined {
-    return this.#entries.get(name)
   }
 
   partition(group: GroupId): { readonly topic: Topic; readonly placement: PartitionPlacement } | undefined {
@@ -67,53 +81,17 @@ export class TopicTable {
 
   /** In name order. */
   *all(): IterableIterator<Topic> {
-    for (const name of this.#names) yield this.#entries.get(name)!.topic
-  }
-
-  put(entry: TopicEntry): void {
-    const { topic } = entry
-    this.#changed.add(topic.name)
-    const before = this.#entries.get(topic.name)
-    if (before === undefined) this.#names.splice(this.#lowerBound(topic.name), 0, topic.name)
-    else this.#forgetPartitions(before)
-    this.#entries.set(topic.name, entry)
-    this.#addCreated(entry, 1)
-    for (const placement of topic.partitions) {
-      this.#partitions.set(placement.group, { topic, placement })
-      if (placement.change !== undefined) this.#changing.add(placement.group)
-      this.#addLoad(placement, 1)
-    }
-  }
-
-  delete(name: string): void {
-    const entry = this.#entries.get(name)
-    invariant(entry !== undefined, 'Only an existing topic is deleted.', name)
-    this.#changed.add(name)
-    this.#forgetPartitions(entry)
-    this.#entries.delete(name)
-    this.#names.splice(this.#lowerBound(name), 1)
+    for (const name of this.#names) yield this.get(name)!.topic
   }
 
   /** Replaces one partition's placement. The revision stays, because it covers only the topic's settings. */
   replace(placement: PartitionPlacement): Topic {
     const found = this.#partitions.get(placement.group)
     invariant(found !== undefined, 'A group is placed when it moves.', placement.group)
-    const entry = this.#entries.get(found.topic.name)!
+    const entry = this.get(found.topic.name)!
     const topic = { ...entry.topic, partitions: entry.topic.partitions.with(placement.partition, placement) }
     this.put({ ...entry, topic })
     return topic
-  }
-
-  restore(entry: TopicEntry): void {
-    this.put(entry)
-    this.#changed.clear()
-  }
-
-  /** The entries that changed since the last call; undefined means deleted. */
-  takeChanged(): readonly (readonly [name: string, entry: TopicEntry | undefined])[] {
-    const changed = [...this.#changed].map((name) => [name, this.#entries.get(name)] as const)
-    this.#changed.clear()
-    return changed
   }
 
   list({ prefix, after, limit }: TopicQuery): readonly Topic[] {
@@ -123,7 +101,7 @@ export class TopicTable {
     for (; found.length < limit && index < this.#names.length; index++) {
       const name = this.#names[index]!
       if (!name.startsWith(prefix)) break
-      if (!isInternalTopic(name)) found.push(this.#entries.get(name)!.topic)
+      if (!isInternalTopic(name)) found.push(this.get(name)!.topic)
     }
     return found
   }
@@ -139,6 +117,17 @@ export class TopicTable {
     )
   }
 
+  protected override reindex(before: TopicEntry | undefined, after: TopicEntry | undefined): void {
+    if (before !== undefined) {
+      this.#count(before, -1)
+      if (after === undefined) this.#names.splice(this.#lowerBound(before.topic.name), 1)
+    }
+    if (after !== undefined) {
+      this.#count(after, 1)
+      if (before === undefined) this.#names.splice(this.#lowerBound(after.topic.name), 0, after.topic.name)
+    }
+  }
+
   /** Index of the first name that is not below `name`. */
   #lowerBound(name: string): number {
     let low = 0
@@ -151,20 +140,20 @@ export class TopicTable {
     return low
   }
 
-  #addCreated({ creators = {} }: TopicEntry, sign: 1 | -1): void {
+  /** Adds the topic's partitions to the indexes, or removes them. */
+  #count({ topic, creators = {} }: TopicEntry, sign: 1 | -1): void {
     for (const [principal, count] of Object.entries(creators)) {
       const total = this.partitionsCreatedBy(principal) + sign * count
       if (total === 0) this.#createdCounts.delete(principal)
       else this.#createdCounts.set(principal, total)
     }
-  }
-
-  #forgetPartitions(entry: TopicEntry): void {
-    this.#addCreated(entry, -1)
-    for (const placement of entry.topic.partitions) {
-      this.#partitions.delete(placement.group)
-      this.#changing.delete(placement.group)
-      this.#addLoad(placement, -1)
+    for (const placement of topic.partitions) {
+      const { group, change } = placement
+      this.#addLoad(placement, sign)
+      if (sign === 1) this.#partitions.set(group, { topic, placement })
+      else this.#partitions.delete(group)
+      if (sign === 1 && change !== undefined) this.#changing.add(group)
+      else this.#changing.delete(group)
     }
   }
 
@@ -180,4 +169,15 @@ export class TopicTable {
       else this.#loads.set(broker, next)
     }
   }
+}
+
+/** Keeps the order of the fields, so that a restarted replica writes the same bytes as its peers. */
+function completeEntry({ topic, createdBy, alteredBy, creators }: TopicEntry): TopicEntry {
+  const partitions = topic.partitions.map(({ voters, ...stored }) => ({
+    ...stored,
+    change: stored.change,
+    ...(voters && { voters }),
+  }))
+  const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, topic.config)
+  return { topic: { ...topic, config, partitions }, createdBy, alteredBy, ...(creators && { creators }) }
 }

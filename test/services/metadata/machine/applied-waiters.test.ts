@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { WAITING_MAX, AppliedWaiters } from '../../../src/services/metadata/applied-waiters.ts'
-import { SynodError } from '../../../src/base/errors.ts'
-import { VirtualClock } from '../../support/virtual-clock.ts'
+import { WAITING_MAX, AppliedWaiters } from '../../../../src/services/metadata/machine/metadata-group.ts'
+import { SynodError } from '../../../../src/base/errors.ts'
+import { VirtualClock } from '../../../support/virtual-clock.ts'
 
 function open() {
   const clock = new VirtualClock()

@@ -1,0 +1,86 @@
+import type { Row } from '../storage/log-store.ts'
+
+/** How the entries of a table are stored. Data folders depend on these bytes. */
+export interface RowFormat<Key, Value> {
+  /** The first byte of each row's key. It tells the tables of one state machine apart. */
+  readonly tag: number
+  /** The rest of the row's key. */
+  keyBytes(key: Key): Uint8Array
+  encode(value: Value): Uint8Array
+  decode(row: Row): readonly [Key, Value]
+  /** The order in which `restore` inserts the entries. The default is the order of the rows. */
+  readonly compare?: (a: Value, b: Value) => number
+}
+
+/** A map in a state machine that knows which of its rows have changed. Values are immutable: a change replaces them. */
+export class Table<Key, Value> {
+  protected readonly entries = new Map<Key, Value>()
+  readonly #changed = new Set<Key>()
+  readonly #format: RowFormat<Key, Value>
+
+  constructor(format: RowFormat<Key, Value>) {
+    this.#format = format
+  }
+
+  /** Maintains secondary indexes. It runs before each change, also in `restore`. Undefined means no entry. */
+  protected reindex?(before: Value | undefined, after: Value | undefined): void
+
+  get tag(): number {
+    return this.#format.tag
+  }
+
+  get size(): number {
+    return this.entries.size
+  }
+
+  get(key: Key): Value | undefined {
+    return this.entries.get(key)
+  }
+
+  set(key: Key, value: Value): void {
+    this.reindex?.(this.entries.get(key), value)
+    this.entries.set(key, value)
+    this.#changed.add(key)
+  }
+
+  delete(key: Key): void {
+    this.reindex?.(this.entries.get(key), undefined)
+    if (this.entries.delete(key)) this.#changed.add(key)
+  }
+
+  /** The rows that changed since the last call. */
+  takeRows(): Row[] {
+    const rows = Array.from(this.#changed, (key) => this.rowOf(key, this.entries.get(key)))
+    this.#changed.clear()
+    return rows
+  }
+
+  /** All rows as of now, in the order of insertion. They are encoded when the caller iterates. */
+  allRows(): Iterable<Row> {
+    return this.#rows([...this.entries.keys()], [...this.entries.values()])
+  }
+
+  /** Replaces all entries. Ignores the rows of other tables. */
+  restore(rows: readonly Row[]): void {
+    const format = this.#format
+    const { compare } = format
+    const found = rows.filter(({ key }) => key[0] === format.tag).map((row) => format.decode(row))
+    if (compare !== undefined) found.sort(([, a], [, b]) => compare(a, b))
+    for (const key of this.entries.keys()) this.delete(key)
+    for (const [key, value] of found) this.set(key, value)
+    this.#changed.clear()
+  }
+
+  /** Without a value, the row deletes its key. */
+  protected rowOf(key: Key, value: Value | undefined): Row {
+    const format = this.#format
+    return {
+      key: Buffer.concat([Buffer.of(format.tag), format.keyBytes(key)]),
+      value: value === undefined ? undefined : format.encode(value),
+    }
+  }
+
+  *#rows(keys: readonly Key[], values: readonly Value[]): Generator<Row> {
+    for (const [index, key] of keys.entries()) yield this.rowOf(key, values[index])
+  }
+}

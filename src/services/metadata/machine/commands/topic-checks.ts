@@ -1,0 +1,154 @@
+import type { Author } from '../../../access/principal.ts'
+import { GROUP_ID_MAX, type BrokerId } from '../../../../base/ids.ts'
+import type { ChangeOf, ConfigProblem, Difference } from '../../../../base/settings.ts'
+import { topicSettings, type TopicConfig } from '../../../../base/topic-settings.ts'
+import { PARTITIONS_PER_TOPIC_MAX, replicationFactorOf, type Topic } from '../../../../base/topic.ts'
+import type { CommandProblem } from '../outcomes.ts'
+import type { MemberTable } from '../tables/member-table.ts'
+import type { Tables } from '../tables/tables.ts'
+
+export const PARTITIONS_PER_CLUSTER_MAX = 20_000
+
+/** The replicas of each new partition. */
+export type Replicas = readonly (readonly BrokerId[])[]
+
+/** The values that a client specified for a new topic. */
+export interface AskedTopic {
+  readonly partitions?: number | undefined
+  readonly replicationFactor?: number | undefined
+  readonly config: ChangeOf<TopicConfig>
+}
+
+export function topicGone(name: string): CommandProblem {
+  return {
+    code: 'topic-not-found',
+    detail: `There is no topic '${name}'.`,
+    hint: 'It was deleted in the meantime.',
+  }
+}
+
+export function invalidConfig(problem: ConfigProblem | undefined): CommandProblem | undefined {
+  return problem && { code: 'invalid-config', detail: problem.detail, hint: problem.hint }
+}
+
+export function revisionProblem({ name, revision }: Topic, ifRevision?: number): CommandProblem | undefined {
+  if (ifRevision === undefined || ifRevision === revision) return undefined
+  return {
+    code: 'etag-mismatch',
+    detail: `Topic '${name}' has changed; its revision is ${revision}.`,
+    hint: 'Read it again and send the new ETag in If-Match.',
+    facts: { revision },
+  }
+}
+
+/** Validates the partitions that `by` adds to a topic that has `before`. */
+export function newPartitionsProblem(
+  {
+    before,
+    added,
+    replicationFactor,
+    by,
+  }: { before: number; added: Replicas; replicationFactor: number; by: Author | undefined },
+  tables: Tables,
+): CommandProblem | undefined {
+  const { members, topics, cluster } = tables
+  const count = {
+    before,
+    added: added.length,
+    inCluster: topics.partitionCount,
+    nextGroup: cluster.nextGroup,
+  }
+  return (
+    placementProblem(added, replicationFactor, members) ??
+    groupCountProblem(count) ??
+    partitionLimitProblem(by, added.length, tables)
+  )
+}
+
+/** Validates the replicas of new partitions. */
+export function placementProblem(
+  partitions: Replicas,
+  replicationFactor: number,
+  brokers: MemberTable,
+): CommandProblem | undefined {
+  for (const replicas of partitions) {
+    if (replicas.length !== replicationFactor) {
+      const detail = `A partition has ${replicas.length} replicas, the others have ${replicationFactor}.`
+      return { code: 'invalid-config', detail, hint: 'All partitions need the same number of replicas.' }
+    }
+    if (new Set(replicas).size < replicas.length) {
+      const hint = 'The replicas of a partition must be on different brokers.'
+      return {
+        code: 'not-enough-brokers',
+        detail: 'A broker would hold two replicas of one partition.',
+        hint,
+      }
+    }
+    const unknown = replicas.find((broker) => brokers.present(broker) === undefined)
+    if (unknown !== undefined) return unknownBroker(unknown)
+  }
+  return undefined
+}
+
+export function unknownBroker(broker: BrokerId): CommandProblem {
+  const hint = 'List the brokers with GET /v1/brokers.'
+  return { code: 'not-enough-brokers', detail: `Broker ${broker} is not registered.`, hint }
+}
+
+/** Checks the partition limits of the topic and of the cluster. */
+export function groupCountProblem(count: {
+  readonly before: number
+  readonly added: number
+  readonly inCluster: number
+  /** Group ids are never reused, so they can run out. */
+  readonly nextGroup: number
+}): CommandProblem | undefined {
+  if (count.before + count.added > PARTITIONS_PER_TOPIC_MAX) {
+    const detail = `The topic would have ${count.before + count.added} partitions.`
+    const hint = `A topic has at most ${PARTITIONS_PER_TOPIC_MAX} partitions.`
+    return { code: 'invalid-config', detail, hint }
+  }
+  if (count.inCluster + count.added > PARTITIONS_PER_CLUSTER_MAX) {
+    const detail = `The cluster would have ${count.inCluster + count.added} partitions.`
+    const hint = `A cluster has at most ${PARTITIONS_PER_CLUSTER_MAX} partitions.`
+    return { code: 'invalid-config', detail, hint }
+  }
+  if (count.nextGroup + count.added > GROUP_ID_MAX + 1) {
+    return {
+      code: 'invalid-config',
+      detail: `The cluster has created ${count.nextGroup} partitions in total.`,
+      hint: `A cluster can create at most ${GROUP_ID_MAX} partitions, including deleted ones.`,
+    }
+  }
+  return undefined
+}
+
+/** Compares an existing topic with the values that a request specifies. */
+export function topicDifferences(topic: Topic, asked: AskedTopic): Difference[] {
+  const shape = [
+    { field: 'partitions', asked: asked.partitions, actual: topic.partitions.length },
+    {
+      field: 'replicationFactor',
+      asked: asked.replicationFactor,
+      actual: replicationFactorOf(topic.partitions[0]!),
+    },
+  ]
+  const differing = shape.filter((part) => part.asked !== undefined && part.asked !== part.actual)
+  return [...differing, ...topicSettings.differences(asked.config, topic.config)]
+}
+
+/** The limit `partitions`. It is checked on apply, so that requests at several brokers cannot exceed it together. */
+function partitionLimitProblem(
+  by: Author | undefined,
+  added: number,
+  { access, topics }: Tables,
+): CommandProblem | undefined {
+  if (by === undefined) return undefined
+  const limit = by.keyId === undefined ? by.partitionsMax : access.key(by.keyId)?.limits.partitions
+  const created = topics.partitionsCreatedBy(by.principal)
+  if (limit === undefined || created + added <= limit) return undefined
+  return {
+    code: 'too-many-partitions',
+    detail: `The request needs ${added} new partition${added === 1 ? '' : 's'}, but the caller already has ${created} of at most ${limit}.`,
+  }
+}

@@ -1,0 +1,66 @@
+import { asBuffer } from '../../../../base/codec/bytes.ts'
+import { invariant } from '../../../../base/invariant.ts'
+import type { Row } from '../../../../replication/replica/state-machine.ts'
+import { Table } from '../../../../replication/replica/table.ts'
+
+interface JsonFormat<Key, Value> {
+  /** The first byte of each row's key. */
+  readonly tag: number
+  readonly keyOf: (value: Value) => Key
+  /** The rest of the row's key. The default is the key's text. */
+  readonly keyBytes?: (key: Key) => Uint8Array
+  /** Fills in what a row omits: fields that are undefined, and defaults. */
+  readonly complete?: (stored: Value) => Value
+  /** The value without what brokers at this feature level cannot read. */
+  readonly atLevel?: (value: Value, level: number) => Value
+}
+
+/** A table of the metadata. Each value contains its key, and is stored as JSON. */
+export class JsonTable<Key extends string | number, Value> extends Table<Key, Value> {
+  readonly #format: Required<Omit<JsonFormat<Key, Value>, 'tag' | 'complete'>>
+
+  constructor({
+    tag,
+    keyOf,
+    keyBytes = (key) => Buffer.from(String(key)),
+    complete = (stored) => stored,
+    atLevel = (value) => value,
+  }: JsonFormat<Key, Value>) {
+    super({
+      tag,
+      keyBytes,
+      encode: (value) => Buffer.from(JSON.stringify(value)),
+      decode(row) {
+        // Brokers wrote these rows and checksums protect them, so a malformed row is a bug.
+        invariant(row.value !== undefined, 'A stored row has a value.')
+        const value = complete(JSON.parse(asBuffer(row.value).toString()) as Value)
+        return [keyOf(value), value]
+      },
+    })
+    this.#format = { keyOf, keyBytes, atLevel }
+  }
+
+  put(value: Value): void {
+    this.set(this.#format.keyOf(value), value)
+  }
+
+  /** Like `allRows`, in key order. Checkpoints travel to other brokers, so they follow the feature level as commands do. */
+  checkpointRows(level: number): Iterable<Row> {
+    const sorted = Array.from(this.entries, ([key, value]) => ({ bytes: this.#format.keyBytes(key), value }))
+      .sort((a, b) => Buffer.compare(a.bytes, b.bytes))
+      .map(({ value }) => value)
+    return this.#rowsAt(level, sorted)
+  }
+
+  *#rowsAt(level: number, values: readonly Value[]): Generator<Row> {
+    const { keyOf, atLevel } = this.#format
+    for (const value of values) yield this.rowOf(keyOf(value), atLevel(value, level))
+  }
+}
+
+/** Big-endian, so that rows sort by number. */
+export function numberBytes(number: number, length: number): Uint8Array {
+  const bytes = Buffer.alloc(length)
+  bytes.writeUIntBE(number, 0, length)
+  return bytes
+}
