@@ -2,7 +2,7 @@ openapi: 3.1.0
 info:
   title: Synod
   version: 0.1.0
-  description: "A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning."
+  description: "A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning. Every response has the headers `Request-Id`, which identifies the request in the broker’s log, and `Synod-Broker`, the id of the responding broker."
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -35,7 +35,190 @@ components:
       type: http
       scheme: bearer
       description: A key or a token. A cluster without keys that only its own machine can reach needs neither.
+  responses:
+    Problem:
+      description: |-
+        An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
+
+        - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
+        - 401: `unauthenticated`, `token-expired`
+        - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
+        - 404: `topic-not-found`, `partition-not-found`, `not-found`, `group-not-found`
+        - 405: `method-not-allowed`
+        - 406: `not-acceptable`
+        - 408: `request-timeout`
+        - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+        - 410: `offset-trimmed`, `topic-deleted`
+        - 412: `offset-mismatch`, `etag-mismatch`
+        - 413: `record-too-large`, `batch-too-large`
+        - 415: `unsupported-media-type`
+        - 416: `offset-out-of-range`
+        - 422: `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+        - 426: `upgrade-required`
+        - 429: `rate-limited`
+        - 431: `headers-too-large`
+        - 500: `internal`
+        - 503: `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+        - 504: `outcome-unknown`, `replica-behind`
+        - 507: `topic-full`, `disk-full`
+      content:
+        application/problem+json:
+          schema:
+            $ref: "#/components/schemas/Problem"
+      x-problems:
+        - malformed-request
+        - unknown-parameter
+        - invalid-parameter
+        - origin-not-allowed
+        - unauthenticated
+        - token-expired
+        - forbidden
+        - rate-limited
+        - request-timeout
+        - headers-too-large
+        - overloaded
+        - issuer-unavailable
+        - draining
+        - internal
   schemas:
+    Problem:
+      type: object
+      properties:
+        type:
+          type: string
+          description: The URL of the page that explains the code.
+          example: /problems/topic-not-found
+        title:
+          type: string
+          description: What the code means.
+        status:
+          type: integer
+          minimum: 400
+          maximum: 599
+          description: The HTTP status.
+        detail:
+          type: string
+          description: What went wrong in this request, including the offending value.
+        instance:
+          type: string
+          description: The path of the request.
+        code:
+          $ref: "#/components/schemas/ErrorCode"
+        retryable:
+          type: boolean
+          description: Whether retrying the same request is safe and may succeed.
+        sideEffects:
+          type: string
+          enum:
+            - none
+            - possible
+          description: Whether something may have been stored or changed.
+        hint:
+          type: string
+          description: What to try next.
+        requestId:
+          type: string
+          description: The value of the Request-Id header.
+        retryAfterMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How long to wait before retrying.
+          format: int64
+        errors:
+          type: array
+          items:
+            type: object
+            properties:
+              pointer:
+                type: string
+              code:
+                type: string
+              detail:
+                type: string
+            required:
+              - pointer
+              - code
+              - detail
+          description: All errors in the request body, each with a JSON pointer.
+      required:
+        - type
+        - title
+        - status
+        - detail
+        - instance
+        - code
+        - retryable
+        - sideEffects
+        - hint
+        - requestId
+      additionalProperties: {}
+      description: An error (RFC 9457). Some codes add fields, such as `highWatermark`.
+    ErrorCode:
+      type: string
+      enum:
+        - malformed-request
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - unknown-parameter
+        - invalid-parameter
+        - invalid-offset
+        - invalid-cursor
+        - unauthenticated
+        - token-expired
+        - forbidden
+        - origin-not-allowed
+        - producer-fenced
+        - topic-not-found
+        - partition-not-found
+        - not-found
+        - offset-trimmed
+        - topic-deleted
+        - method-not-allowed
+        - not-acceptable
+        - request-timeout
+        - unsupported-media-type
+        - upgrade-required
+        - headers-too-large
+        - topic-config-differs
+        - sequence-gap
+        - topic-closed
+        - not-a-replica
+        - reassignment-in-progress
+        - would-lose-quorum
+        - operation-ended
+        - upgrade-unfinished
+        - offset-mismatch
+        - etag-mismatch
+        - offset-out-of-range
+        - record-too-large
+        - batch-too-large
+        - invalid-config
+        - idempotency-key-reused
+        - not-enough-brokers
+        - topic-full
+        - disk-full
+        - no-leader
+        - no-quorum
+        - not-enough-in-sync
+        - overloaded
+        - issuer-unavailable
+        - rate-limited
+        - draining
+        - internal
+        - outcome-unknown
+        - replica-behind
+        - replica-damaged
+        - partial-append
+        - group-not-found
+        - group-config-differs
+        - member-fenced
+        - too-many-groups
+        - too-many-members
+        - too-many-partitions
+        - invalid-delivery
+      description: The machine-readable error code.
     SubscribeFrame:
       type: object
       properties:
@@ -1139,144 +1322,6 @@ components:
         - problem
       additionalProperties: false
       description: "With `id`: that request failed. With `sid`: that subscription has ended, and all others continue."
-    Problem:
-      type: object
-      properties:
-        type:
-          type: string
-          description: The URL of the page that explains the code.
-          example: /problems/topic-not-found
-        title:
-          type: string
-          description: What the code means.
-        status:
-          type: integer
-          minimum: 400
-          maximum: 599
-          description: The HTTP status.
-        detail:
-          type: string
-          description: What went wrong in this request, including the offending value.
-        instance:
-          type: string
-          description: The path of the request.
-        code:
-          $ref: "#/components/schemas/ErrorCode"
-        retryable:
-          type: boolean
-          description: Whether retrying the same request is safe and may succeed.
-        sideEffects:
-          type: string
-          enum:
-            - none
-            - possible
-          description: Whether something may have been stored or changed.
-        hint:
-          type: string
-          description: What to try next.
-        requestId:
-          type: string
-          description: The value of the Request-Id header.
-        retryAfterMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: How long to wait before retrying.
-          format: int64
-        errors:
-          type: array
-          items:
-            type: object
-            properties:
-              pointer:
-                type: string
-              code:
-                type: string
-              detail:
-                type: string
-            required:
-              - pointer
-              - code
-              - detail
-          description: All errors in the request body, each with a JSON pointer.
-      required:
-        - type
-        - title
-        - status
-        - detail
-        - instance
-        - code
-        - retryable
-        - sideEffects
-        - hint
-        - requestId
-      additionalProperties: {}
-      description: An error (RFC 9457). Some codes add fields, such as `highWatermark`.
-    ErrorCode:
-      type: string
-      enum:
-        - malformed-request
-        - malformed-json
-        - unknown-field
-        - invalid-field
-        - unknown-parameter
-        - invalid-parameter
-        - invalid-offset
-        - invalid-cursor
-        - unauthenticated
-        - token-expired
-        - forbidden
-        - origin-not-allowed
-        - producer-fenced
-        - topic-not-found
-        - partition-not-found
-        - not-found
-        - offset-trimmed
-        - topic-deleted
-        - method-not-allowed
-        - not-acceptable
-        - request-timeout
-        - unsupported-media-type
-        - upgrade-required
-        - headers-too-large
-        - topic-config-differs
-        - sequence-gap
-        - topic-closed
-        - not-a-replica
-        - reassignment-in-progress
-        - would-lose-quorum
-        - operation-ended
-        - upgrade-unfinished
-        - offset-mismatch
-        - etag-mismatch
-        - offset-out-of-range
-        - record-too-large
-        - batch-too-large
-        - invalid-config
-        - idempotency-key-reused
-        - not-enough-brokers
-        - topic-full
-        - disk-full
-        - no-leader
-        - no-quorum
-        - not-enough-in-sync
-        - overloaded
-        - issuer-unavailable
-        - rate-limited
-        - draining
-        - internal
-        - outcome-unknown
-        - replica-behind
-        - replica-damaged
-        - partial-append
-        - group-not-found
-        - group-config-differs
-        - member-fenced
-        - too-many-groups
-        - too-many-members
-        - too-many-partitions
-        - invalid-delivery
-      description: The machine-readable error code.
     PongFrame:
       type: object
       properties:
@@ -6175,7 +6220,482 @@ components:
       required:
         - resource
         - bearer_methods_supported
-  parameters: {}
+  parameters:
+    topic-path:
+      schema:
+        type: string
+        pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+        description: The name of a topic.
+        example: orders
+      required: true
+      description: The name of a topic.
+      name: topic
+      in: path
+    group-path:
+      schema:
+        type: string
+        pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+        description: The name of a consumer group.
+        example: mailer
+      required: true
+      description: The name of a consumer group.
+      name: group
+      in: path
+    redirect-query:
+      schema:
+        type: string
+        enum:
+          - "true"
+          - "false"
+        default: "false"
+        description: "`true` returns 307 if one other broker leads all partitions of the request."
+      required: false
+      description: "`true` returns 307 if one other broker leads all partitions of the request."
+      name: redirect
+      in: query
+    partition-path:
+      schema:
+        type: integer
+        format: int32
+        minimum: 0
+        maximum: 99999
+        description: The partition number, starting at 0.
+        example: 0
+      required: true
+      description: The partition number, starting at 0.
+      name: partition
+      in: path
+    limit-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 1000
+        default: 100
+        description: The maximum number of items.
+      required: false
+      description: The maximum number of items.
+      name: limit
+      in: query
+    pageToken-query:
+      schema:
+        type: string
+        maxLength: 700
+        description: The `nextPageToken` of the previous page.
+      required: false
+      description: The `nextPageToken` of the previous page.
+      name: pageToken
+      in: query
+    consistency-query:
+      schema:
+        type: string
+        enum:
+          - local
+          - leader
+          - linearizable
+        default: local
+        description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+      required: false
+      description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+      name: consistency
+      in: query
+    read-after-header:
+      schema:
+        type: string
+        description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+        example: 0@17
+      required: false
+      description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
+      name: read-after
+      in: header
+    broker-path:
+      schema:
+        type: string
+        pattern: ^\d{1,5}$
+        description: The id of a broker.
+        example: "1"
+      required: true
+      description: The id of a broker.
+      name: broker
+      in: path
+    from-query:
+      schema:
+        type: string
+        maxLength: 8200
+        description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+        example: earliest
+      required: false
+      description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
+      name: from
+      in: query
+    ticket-query:
+      schema:
+        type: string
+        description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      required: false
+      description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
+      name: ticket
+      in: query
+    prefix-query:
+      schema:
+        type: string
+        maxLength: 249
+        description: List only names with this prefix.
+      required: false
+      description: List only names with this prefix.
+      name: prefix
+      in: query
+    acks-query:
+      schema:
+        type: string
+        enum:
+          - majority
+          - all
+        default: majority
+        description: "`all` waits for every in-sync replica, in addition to a majority."
+      required: false
+      description: "`all` waits for every in-sync replica, in addition to a majority."
+      name: acks
+      in: query
+    idempotency-key-header:
+      schema:
+        type: string
+        pattern: ^[\x21-\x7e]{1,255}$
+        description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
+      required: false
+      description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
+      name: idempotency-key
+      in: header
+    producer-id-header:
+      schema:
+        type: string
+        description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+      required: false
+      description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
+      name: producer-id
+      in: header
+    producer-epoch-header:
+      schema:
+        type: integer
+        format: int64
+        minimum: 0
+        description: A higher epoch fences producers with the same id and a lower epoch.
+      required: false
+      description: A higher epoch fences producers with the same id and a lower epoch.
+      name: producer-epoch
+      in: header
+    producer-seq-header:
+      schema:
+        type: integer
+        format: int64
+        minimum: 0
+        description: The sequence number of the first record. It starts at 0 in each partition.
+      required: false
+      description: The sequence number of the first record. It starts at 0 in each partition.
+      name: producer-seq
+      in: header
+    expected-offset-header:
+      schema:
+        type: integer
+        format: int64
+        minimum: 0
+        description: Append only if the first record gets this offset.
+      required: false
+      description: Append only if the first record gets this offset.
+      name: expected-offset
+      in: header
+    partition-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 0
+        maximum: 99999
+        description: Read only this partition.
+      required: false
+      description: Read only this partition.
+      name: partition
+      in: query
+    if-match-header:
+      schema:
+        type: string
+        description: Apply the request only if the group still has this ETag.
+      required: false
+      description: Apply the request only if the group still has this ETag.
+      name: if-match
+      in: header
+    key-path:
+      schema:
+        type: string
+        pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+        description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+        example: KijqdREQEUr1
+      required: true
+      description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+      name: key
+      in: path
+    issuer-path:
+      schema:
+        type: string
+        pattern: ^[A-Za-z0-9][\w.-]{0,63}$
+        description: Your name for the issuer.
+        example: backend
+      required: true
+      description: Your name for the issuer.
+      name: issuer
+      in: path
+    linearizable-query:
+      schema:
+        type: string
+        enum:
+          - "true"
+          - "false"
+        default: "false"
+        description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
+      required: false
+      description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
+      name: linearizable
+      in: query
+    producer-gaps-header:
+      schema:
+        type: boolean
+        description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+      required: false
+      description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+      name: producer-gaps
+      in: header
+    maxBytes-query:
+      schema:
+        type: integer
+        format: int64
+        minimum: 1
+        maximum: 4194304
+        default: 1048576
+        description: The maximum size of the records. The first record is returned even if it is larger.
+      required: false
+      description: The maximum size of the records. The first record is returned even if it is larger.
+      name: maxBytes
+      in: query
+    wait-query:
+      schema:
+        type: string
+        pattern: ^[0-9]+(ms|s)?$
+        description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
+        example: 20s
+      required: false
+      description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
+      name: wait
+      in: query
+    if-none-match-header:
+      schema:
+        type: string
+        description: The ETag of a cached response.
+      required: false
+      description: The ETag of a cached response.
+      name: if-none-match
+      in: header
+    done-query:
+      schema:
+        type: string
+        description: An earlier delivery whose remaining records were processed. May be empty.
+      required: false
+      description: An earlier delivery whose remaining records were processed. May be empty.
+      name: done
+      in: query
+    failed-query:
+      schema:
+        type: string
+        description: An earlier delivery whose remaining records failed. May be empty.
+      required: false
+      description: An earlier delivery whose remaining records failed. May be empty.
+      name: failed
+      in: query
+    released-query:
+      schema:
+        type: string
+        description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+      required: false
+      description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
+      name: released
+      in: query
+    delay-query:
+      schema:
+        type: string
+        pattern: ^[0-9]+(ms|s)?$
+        description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
+        example: 10s
+      required: false
+      description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
+      name: delay
+      in: query
+    reason-query:
+      schema:
+        type: string
+        description: Shown to operators. The broker keeps the first 200 bytes.
+      required: false
+      description: Shown to operators. The broker keeps the first 200 bytes.
+      name: reason
+      in: query
+    park-query:
+      schema:
+        type: boolean
+        description: "Another attempt cannot help: park the record at once."
+      required: false
+      description: "Another attempt cannot help: park the record at once."
+      name: park
+      in: query
+    mode-query:
+      schema:
+        type: string
+        enum:
+          - ordered
+          - queue
+        description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+        example: queue
+      required: false
+      description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+      name: mode
+      in: query
+    create-query:
+      schema:
+        type: boolean
+        description: With `false`, a missing group is an error, and is not created.
+      required: false
+      description: With `false`, a missing group is an error, and is not created.
+      name: create
+      in: query
+    member-query:
+      schema:
+        type: string
+        pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+        description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+        example: worker-1
+      required: false
+      description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
+      name: member
+      in: query
+    sort-query:
+      schema:
+        type: string
+        enum:
+          - name
+          - state
+        description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+      required: false
+      description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
+      name: sort
+      in: query
+    state-query:
+      schema:
+        type: string
+        enum:
+          - leased
+          - waiting
+          - parked
+        description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+        example: waiting
+      required: true
+      description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
+      name: state
+      in: query
+    operation-path:
+      schema:
+        type: string
+        pattern: ^op\d{1,10}$
+        description: The id of an operation.
+        example: op7
+      required: true
+      description: The id of an operation.
+      name: operation
+      in: path
+  headers:
+    Location:
+      schema:
+        type: string
+        description: The same URL on that broker.
+      required: true
+      description: The same URL on that broker.
+    Synod-Cluster:
+      schema:
+        type: string
+        description: The id of the broker’s cluster. Empty until it has joined one.
+      required: true
+      description: The id of the broker’s cluster. Empty until it has joined one.
+    ETag:
+      schema:
+        type: string
+        description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+      required: true
+      description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+    Synod-Leader:
+      schema:
+        type: string
+        description: The broker that leads the partition.
+      required: false
+      description: The broker that leads the partition.
+    Record-Slot:
+      schema:
+        type: string
+        description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+      required: false
+      description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+    Cache-Control:
+      schema:
+        type: string
+      required: false
+    Synod-Lost:
+      schema:
+        type: string
+        description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+      required: false
+      description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+    Idempotency-Replayed:
+      schema:
+        type: string
+        description: "`true` if an earlier request with this key was already stored."
+      required: false
+      description: "`true` if an earlier request with this key was already stored."
+    Record-Offset:
+      schema:
+        type: string
+      required: true
+    Record-Partition:
+      schema:
+        type: string
+      required: true
+    Record-Timestamp:
+      schema:
+        type: string
+      required: true
+    Record-Key:
+      schema:
+        type: string
+        description: Percent-encoded.
+      required: false
+      description: Percent-encoded.
+    Record-Key-Base64:
+      schema:
+        type: string
+        description: Replaces Record-Key if the key is not UTF-8.
+      required: false
+      description: Replaces Record-Key if the key is not UTF-8.
+    Record-Headers-Base64:
+      schema:
+        type: string
+        description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+      required: false
+      description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+    Record-Ballot:
+      schema:
+        type: string
+        description: The ballot that first proposed that slot, as `configuration.round.broker`.
+      required: false
+      description: The ballot that first proposed that slot, as `configuration.round.broker`.
+    Set-Cookie:
+      schema:
+        type: string
+        description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
+      required: false
+      description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
 paths:
   /v1/topics:
     get:
@@ -6184,34 +6704,12 @@ paths:
         - topics
       summary: List topics
       description: Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to 5 seconds old in a cluster with thousands of partitions. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-cursor
       parameters:
-        - schema:
-            type: string
-            maxLength: 249
-            description: List only names with this prefix.
-          required: false
-          description: List only names with this prefix.
-          name: prefix
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
+        - $ref: "#/components/parameters/prefix-query"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
         - schema:
             type: string
             maxLength: 249
@@ -6247,53 +6745,12 @@ paths:
       responses:
         "200":
           description: A page of topics.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/TopicList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}:
     put:
       operationId: createTopic
@@ -6301,16 +6758,22 @@ paths:
         - topics
       summary: Create a topic
       description: Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - topic-config-differs
+        - too-many-partitions
+        - upgrade-unfinished
+        - invalid-config
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
+        - $ref: "#/components/parameters/topic-path"
       requestBody:
         required: false
         content:
@@ -6325,18 +6788,6 @@ paths:
         "200":
           description: A matching topic already exists.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -6350,18 +6801,6 @@ paths:
         "201":
           description: Created.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -6372,115 +6811,26 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Topic"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`topic-config-differs`, `too-many-partitions`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`, `not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     get:
       operationId: getTopic
       tags:
         - topics
       summary: Show a topic with the live state of its partitions
       description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - no-leader
+        - no-quorum
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-          required: false
-          description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-          name: linearizable
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/linearizable-query"
       responses:
         "200":
           description: The topic.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -6491,70 +6841,32 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Topic"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     patch:
       operationId: alterTopic
       tags:
         - topics
       summary: Change a topic’s settings or add partitions
       description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - etag-mismatch
+        - too-many-partitions
+        - upgrade-unfinished
+        - invalid-config
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
+        - $ref: "#/components/parameters/topic-path"
         - schema:
             type: string
             description: Apply the request only if the topic still has this ETag.
@@ -6575,18 +6887,6 @@ paths:
         "200":
           description: Changed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -6597,106 +6897,23 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Topic"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`too-many-partitions`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`, `not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: deleteTopic
       tags:
         - topics
       summary: Delete a topic and its records
       description: This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - etag-mismatch
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
+        - $ref: "#/components/parameters/topic-path"
         - schema:
             type: string
             description: Apply the request only if the topic still has this ETag.
@@ -6707,79 +6924,8 @@ paths:
       responses:
         "204":
           description: Deleted. Disk space is reclaimed in the background.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/records:
     post:
       operationId: produceRecord
@@ -6787,16 +6933,28 @@ paths:
         - records
       summary: "Append one record: the body is the value"
       description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - topic-closed
+        - offset-mismatch
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - malformed-json
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
+        - $ref: "#/components/parameters/topic-path"
         - schema:
             type: string
             description: Records with the same key stay in one partition, in order, until partitions are added.
@@ -6821,77 +6979,14 @@ paths:
           description: The target partition. By default it is chosen by key, or round-robin.
           name: partition
           in: query
-        - schema:
-            type: string
-            enum:
-              - majority
-              - all
-            default: majority
-            description: "`all` waits for every in-sync replica, in addition to a majority."
-          required: false
-          description: "`all` waits for every in-sync replica, in addition to a majority."
-          name: acks
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            pattern: ^[\x21-\x7e]{1,255}$
-            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          required: false
-          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          name: idempotency-key
-          in: header
-        - schema:
-            type: string
-            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          required: false
-          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          name: producer-id
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: A higher epoch fences producers with the same id and a lower epoch.
-          required: false
-          description: A higher epoch fences producers with the same id and a lower epoch.
-          name: producer-epoch
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: The sequence number of the first record. It starts at 0 in each partition.
-          required: false
-          description: The sequence number of the first record. It starts at 0 in each partition.
-          name: producer-seq
-          in: header
-        - schema:
-            type: boolean
-            description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-          required: false
-          description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-          name: producer-gaps
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: Append only if the first record gets this offset.
-          required: false
-          description: Append only if the first record gets this offset.
-          name: expected-offset
-          in: header
+        - $ref: "#/components/parameters/acks-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/idempotency-key-header"
+        - $ref: "#/components/parameters/producer-id-header"
+        - $ref: "#/components/parameters/producer-epoch-header"
+        - $ref: "#/components/parameters/producer-seq-header"
+        - $ref: "#/components/parameters/producer-gaps-header"
+        - $ref: "#/components/parameters/expected-offset-header"
         - schema:
             type: string
             description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
@@ -6920,36 +7015,12 @@ paths:
         "200":
           description: An earlier attempt was already stored.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Leader:
-              schema:
-                type: string
-                description: The broker that leads the partition.
-              required: false
-              description: The broker that leads the partition.
+              $ref: "#/components/headers/Synod-Leader"
             Record-Slot:
-              schema:
-                type: string
-                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-              required: false
-              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              $ref: "#/components/headers/Record-Slot"
             Idempotency-Replayed:
-              schema:
-                type: string
-                description: "`true` if an earlier request with this key was already stored."
-              required: false
-              description: "`true` if an earlier request with this key was already stored."
+              $ref: "#/components/headers/Idempotency-Replayed"
           content:
             application/json:
               schema:
@@ -6957,30 +7028,10 @@ paths:
         "201":
           description: Stored.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Leader:
-              schema:
-                type: string
-                description: The broker that leads the partition.
-              required: false
-              description: The broker that leads the partition.
+              $ref: "#/components/headers/Synod-Leader"
             Record-Slot:
-              schema:
-                type: string
-                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-              required: false
-              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              $ref: "#/components/headers/Record-Slot"
           content:
             application/json:
               schema:
@@ -6988,139 +7039,30 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`offset-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`record-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`idempotency-key-reused`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `not-enough-in-sync`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "507":
-          description: "`topic-full`, `disk-full`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     get:
       operationId: readTopic
       tags:
         - records
       summary: Read a page of records from all partitions
       description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            maxLength: 8200
-            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-            example: earliest
-          required: false
-          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-          name: from
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/from-query"
         - schema:
             type: string
             maxLength: 8192
@@ -7129,29 +7071,8 @@ paths:
           description: The cursor of the previous page. Use it instead of `from`.
           name: cursor
           in: query
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
         - schema:
             type: integer
             format: int64
@@ -7163,50 +7084,12 @@ paths:
           description: The maximum number of records.
           name: limit
           in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 4194304
-            default: 1048576
-            description: The maximum size of the records. The first record is returned even if it is larger.
-          required: false
-          description: The maximum size of the records. The first record is returned even if it is larger.
-          name: maxBytes
-          in: query
-        - schema:
-            type: string
-            pattern: ^[0-9]+(ms|s)?$
-            description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
-            example: 20s
-          required: false
-          description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
-          name: wait
-          in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
+        - $ref: "#/components/parameters/maxBytes-query"
+        - $ref: "#/components/parameters/wait-query"
+        - $ref: "#/components/parameters/read-after-header"
       responses:
         "200":
           description: The page; it may be empty.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
@@ -7214,84 +7097,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/batches:
     post:
       operationId: produceBatch
@@ -7299,87 +7108,40 @@ paths:
         - records
       summary: Append up to 1,000 records
       description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - topic-closed
+        - offset-mismatch
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - partial-append
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            enum:
-              - majority
-              - all
-            default: majority
-            description: "`all` waits for every in-sync replica, in addition to a majority."
-          required: false
-          description: "`all` waits for every in-sync replica, in addition to a majority."
-          name: acks
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            pattern: ^[\x21-\x7e]{1,255}$
-            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          required: false
-          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          name: idempotency-key
-          in: header
-        - schema:
-            type: string
-            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          required: false
-          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          name: producer-id
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: A higher epoch fences producers with the same id and a lower epoch.
-          required: false
-          description: A higher epoch fences producers with the same id and a lower epoch.
-          name: producer-epoch
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: The sequence number of the first record. It starts at 0 in each partition.
-          required: false
-          description: The sequence number of the first record. It starts at 0 in each partition.
-          name: producer-seq
-          in: header
-        - schema:
-            type: boolean
-            description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-          required: false
-          description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
-          name: producer-gaps
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: Append only if the first record gets this offset.
-          required: false
-          description: Append only if the first record gets this offset.
-          name: expected-offset
-          in: header
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/acks-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/idempotency-key-header"
+        - $ref: "#/components/parameters/producer-id-header"
+        - $ref: "#/components/parameters/producer-epoch-header"
+        - $ref: "#/components/parameters/producer-seq-header"
+        - $ref: "#/components/parameters/producer-gaps-header"
+        - $ref: "#/components/parameters/expected-offset-header"
       requestBody:
         required: true
         content:
@@ -7397,36 +7159,12 @@ paths:
         "200":
           description: An earlier attempt was already stored.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Leader:
-              schema:
-                type: string
-                description: The broker that leads the partition.
-              required: false
-              description: The broker that leads the partition.
+              $ref: "#/components/headers/Synod-Leader"
             Record-Slot:
-              schema:
-                type: string
-                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-              required: false
-              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              $ref: "#/components/headers/Record-Slot"
             Idempotency-Replayed:
-              schema:
-                type: string
-                description: "`true` if an earlier request with this key was already stored."
-              required: false
-              description: "`true` if an earlier request with this key was already stored."
+              $ref: "#/components/headers/Idempotency-Replayed"
           content:
             application/json:
               schema:
@@ -7434,30 +7172,10 @@ paths:
         "201":
           description: Stored.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Leader:
-              schema:
-                type: string
-                description: The broker that leads the partition.
-              required: false
-              description: The broker that leads the partition.
+              $ref: "#/components/headers/Synod-Leader"
             Record-Slot:
-              schema:
-                type: string
-                description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
-              required: false
-              description: The Paxos slot that holds the records. Omitted for duplicates, and for several partitions.
+              $ref: "#/components/headers/Record-Slot"
           content:
             application/json:
               schema:
@@ -7465,114 +7183,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`offset-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`record-too-large`, `batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`idempotency-key-reused`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "507":
-          description: "`topic-full`, `disk-full`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/ingest:
     post:
       operationId: ingestRecords
@@ -7580,38 +7194,34 @@ paths:
         - records
       summary: Append a stream of records, one per line
       description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.'
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - producer-fenced
+        - too-many-partitions
+        - sequence-gap
+        - topic-closed
+        - offset-mismatch
+        - record-too-large
+        - unsupported-media-type
+        - idempotency-key-reused
+        - no-leader
+        - no-quorum
+        - upgrade-unfinished
+        - not-enough-in-sync
+        - outcome-unknown
+        - topic-full
+        - disk-full
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - partial-append
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            enum:
-              - majority
-              - all
-            default: majority
-            description: "`all` waits for every in-sync replica, in addition to a majority."
-          required: false
-          description: "`all` waits for every in-sync replica, in addition to a majority."
-          name: acks
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/acks-query"
+        - $ref: "#/components/parameters/redirect-query"
         - schema:
             type: string
             enum:
@@ -7623,48 +7233,11 @@ paths:
           description: "`false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send."
           name: receipts
           in: query
-        - schema:
-            type: string
-            pattern: ^[\x21-\x7e]{1,255}$
-            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          required: false
-          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
-          name: idempotency-key
-          in: header
-        - schema:
-            type: string
-            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          required: false
-          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
-          name: producer-id
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: A higher epoch fences producers with the same id and a lower epoch.
-          required: false
-          description: A higher epoch fences producers with the same id and a lower epoch.
-          name: producer-epoch
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: The sequence number of the first record. It starts at 0 in each partition.
-          required: false
-          description: The sequence number of the first record. It starts at 0 in each partition.
-          name: producer-seq
-          in: header
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            description: Append only if the first record gets this offset.
-          required: false
-          description: Append only if the first record gets this offset.
-          name: expected-offset
-          in: header
+        - $ref: "#/components/parameters/idempotency-key-header"
+        - $ref: "#/components/parameters/producer-id-header"
+        - $ref: "#/components/parameters/producer-epoch-header"
+        - $ref: "#/components/parameters/producer-seq-header"
+        - $ref: "#/components/parameters/expected-offset-header"
       requestBody:
         description: One RecordInput per line.
         required: true
@@ -7678,19 +7251,6 @@ paths:
       responses:
         "200":
           description: One receipt per line, then a final line.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/x-ndjson:
               schema:
@@ -7698,114 +7258,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`offset-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`record-too-large`, `batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`idempotency-key-reused`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "507":
-          description: "`topic-full`, `disk-full`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/records:
     get:
       operationId: readPage
@@ -7813,36 +7269,22 @@ paths:
         - records
       summary: Read a page of records
       description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
-        - schema:
-            type: string
-            maxLength: 8200
-            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-            example: earliest
-          required: false
-          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-          name: from
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
+        - $ref: "#/components/parameters/from-query"
         - schema:
             type: string
             maxLength: 8200
@@ -7852,29 +7294,8 @@ paths:
           description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
           name: until
           in: query
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
         - schema:
             type: integer
             format: int64
@@ -7886,57 +7307,14 @@ paths:
           description: The maximum number of records.
           name: limit
           in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 4194304
-            default: 1048576
-            description: The maximum size of the records. The first record is returned even if it is larger.
-          required: false
-          description: The maximum size of the records. The first record is returned even if it is larger.
-          name: maxBytes
-          in: query
-        - schema:
-            type: string
-            pattern: ^[0-9]+(ms|s)?$
-            description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
-            example: 20s
-          required: false
-          description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
-          name: wait
-          in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
-        - schema:
-            type: string
-            description: The ETag of a cached response.
-          required: false
-          description: The ETag of a cached response.
-          name: if-none-match
-          in: header
+        - $ref: "#/components/parameters/maxBytes-query"
+        - $ref: "#/components/parameters/wait-query"
+        - $ref: "#/components/parameters/read-after-header"
+        - $ref: "#/components/parameters/if-none-match-header"
       responses:
         "200":
           description: The page; it may be empty.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -7944,9 +7322,7 @@ paths:
               required: false
               description: Present if the response never changes.
             Cache-Control:
-              schema:
-                type: string
-              required: false
+              $ref: "#/components/headers/Cache-Control"
           content:
             application/json:
               schema:
@@ -7954,18 +7330,6 @@ paths:
         "304":
           description: The cached response is still valid.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -7973,90 +7337,14 @@ paths:
               required: false
               description: Present if the response never changes.
             Cache-Control:
-              schema:
-                type: string
-              required: false
+              $ref: "#/components/headers/Cache-Control"
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/records/{offset}:
     get:
       operationId: readRecord
@@ -8064,27 +7352,19 @@ paths:
         - records
       summary: Read the value of one record as it was produced
       description: The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
         - schema:
             type: integer
             format: int64
@@ -8096,60 +7376,14 @@ paths:
           description: The offset of a record.
           name: offset
           in: path
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
-        - schema:
-            type: string
-            description: The ETag of a cached response.
-          required: false
-          description: The ETag of a cached response.
-          name: if-none-match
-          in: header
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/read-after-header"
+        - $ref: "#/components/parameters/if-none-match-header"
       responses:
         "200":
           description: The value.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -8157,39 +7391,19 @@ paths:
               required: false
               description: Present if the response never changes.
             Cache-Control:
-              schema:
-                type: string
-              required: false
+              $ref: "#/components/headers/Cache-Control"
             Record-Offset:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Offset"
             Record-Partition:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Partition"
             Record-Timestamp:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Timestamp"
             Record-Key:
-              schema:
-                type: string
-                description: Percent-encoded.
-              required: false
-              description: Percent-encoded.
+              $ref: "#/components/headers/Record-Key"
             Record-Key-Base64:
-              schema:
-                type: string
-                description: Replaces Record-Key if the key is not UTF-8.
-              required: false
-              description: Replaces Record-Key if the key is not UTF-8.
+              $ref: "#/components/headers/Record-Key-Base64"
             Record-Headers-Base64:
-              schema:
-                type: string
-                description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
-              required: false
-              description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+              $ref: "#/components/headers/Record-Headers-Base64"
             Record-Slot:
               schema:
                 type: string
@@ -8197,11 +7411,7 @@ paths:
               required: false
               description: The Paxos slot that holds the record.
             Record-Ballot:
-              schema:
-                type: string
-                description: The ballot that first proposed that slot, as `configuration.round.broker`.
-              required: false
-              description: The ballot that first proposed that slot, as `configuration.round.broker`.
+              $ref: "#/components/headers/Record-Ballot"
           content:
             application/octet-stream:
               schema:
@@ -8210,18 +7420,6 @@ paths:
         "204":
           description: "The record is a tombstone: it has no value."
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Record-Slot:
               schema:
                 type: string
@@ -8229,26 +7427,10 @@ paths:
               required: false
               description: The Paxos slot that holds the record.
             Record-Ballot:
-              schema:
-                type: string
-                description: The ballot that first proposed that slot, as `configuration.round.broker`.
-              required: false
-              description: The ballot that first proposed that slot, as `configuration.round.broker`.
+              $ref: "#/components/headers/Record-Ballot"
         "304":
           description: The cached response is still valid.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -8256,90 +7438,14 @@ paths:
               required: false
               description: Present if the response never changes.
             Cache-Control:
-              schema:
-                type: string
-              required: false
+              $ref: "#/components/headers/Cache-Control"
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/stream:
     get:
       operationId: streamTopic
@@ -8347,25 +7453,21 @@ paths:
         - records
       summary: Read records as they arrive, one JSON object per line
       description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.'
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            maxLength: 8200
-            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-            example: earliest
-          required: false
-          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-          name: from
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/from-query"
         - schema:
             type: string
             enum:
@@ -8377,63 +7479,13 @@ paths:
           description: "`false` stops at the current end of the topic, and makes `earliest` the default for `from`."
           name: follow
           in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 99999
-            description: Read only this partition.
-          required: false
-          description: Read only this partition.
-          name: partition
-          in: query
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
+        - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/read-after-header"
       responses:
         "200":
           description: The records.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/x-ndjson:
               schema:
@@ -8441,84 +7493,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/events:
     get:
       operationId: followEvents
@@ -8526,65 +7504,25 @@ paths:
         - records
       summary: Read records as they arrive, as server-sent events
       description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            maxLength: 8200
-            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-            example: earliest
-          required: false
-          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-          name: from
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 99999
-            description: Read only this partition.
-          required: false
-          description: Read only this partition.
-          name: partition
-          in: query
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          required: false
-          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          name: ticket
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/from-query"
+        - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/ticket-query"
         - schema:
             type: string
             maxLength: 8192
@@ -8593,14 +7531,7 @@ paths:
           description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           name: lastEventId
           in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
+        - $ref: "#/components/parameters/read-after-header"
         - schema:
             type: string
             description: The id of the last event received. Overrides `from`.
@@ -8611,19 +7542,6 @@ paths:
       responses:
         "200":
           description: The events.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             text/event-stream:
               schema:
@@ -8631,84 +7549,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/subscribe:
     get:
       operationId: subscribeTopic
@@ -8716,65 +7560,30 @@ paths:
         - records
       summary: "Subscribe over WebSocket: each text frame is one record as JSON"
       description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - upgrade-required
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - no-leader
+        - no-quorum
+        - replica-behind
+        - replica-damaged
+        - group-not-found
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            maxLength: 8200
-            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-            example: earliest
-          required: false
-          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
-          name: from
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 0
-            maximum: 99999
-            description: Read only this partition.
-          required: false
-          description: Read only this partition.
-          name: partition
-          in: query
-        - schema:
-            type: string
-            enum:
-              - local
-              - leader
-              - linearizable
-            default: local
-            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          required: false
-          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
-          name: consistency
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
-        - schema:
-            type: string
-            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          required: false
-          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          name: ticket
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/from-query"
+        - $ref: "#/components/parameters/partition-query"
+        - $ref: "#/components/parameters/consistency-query"
+        - $ref: "#/components/parameters/redirect-query"
+        - $ref: "#/components/parameters/ticket-query"
         - schema:
             type: integer
             format: int64
@@ -8828,110 +7637,17 @@ paths:
           description: A member with a name keeps its partitions for one lease after it disconnects.
           name: member
           in: query
-        - schema:
-            type: string
-            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-            example: 0@17
-          required: false
-          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
-          name: read-after
-          in: header
+        - $ref: "#/components/parameters/read-after-header"
       responses:
         "101":
           description: The connection is upgraded to WebSocket.
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "426":
-          description: "`upgrade-required`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/ws:
     get:
       operationId: openSession
@@ -8939,62 +7655,18 @@ paths:
         - records
       summary: "Open a WebSocket session: many subscriptions and produces on one socket"
       description: A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.
+      x-problems:
+        - upgrade-required
       security:
         - bearer: []
         - {}
       parameters:
-        - schema:
-            type: string
-            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          required: false
-          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          name: ticket
-          in: query
+        - $ref: "#/components/parameters/ticket-query"
       responses:
         "101":
           description: The connection is upgraded to WebSocket.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "426":
-          description: "`upgrade-required`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`overloaded`, `draining`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/offsets:
     get:
       operationId: getOffsets
@@ -9002,27 +7674,18 @@ paths:
         - topics
       summary: Show the offset range of a partition, and resolve a position
       description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - invalid-offset
+        - invalid-cursor
+        - no-leader
+        - no-quorum
+        - replica-behind
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
         - schema:
             type: string
             maxLength: 8200
@@ -9032,44 +7695,11 @@ paths:
           description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`."
           name: at
           in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-          required: false
-          description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
-          name: linearizable
-          in: query
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            default: "false"
-            description: "`true` returns 307 if one other broker leads all partitions of the request."
-          required: false
-          description: "`true` returns 307 if one other broker leads all partitions of the request."
-          name: redirect
-          in: query
+        - $ref: "#/components/parameters/linearizable-query"
+        - $ref: "#/components/parameters/redirect-query"
       responses:
         "200":
           description: The offsets.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
@@ -9077,78 +7707,10 @@ paths:
         "307":
           description: Another broker leads all partitions of the request.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
-              schema:
-                type: string
-                description: The same URL on that broker.
-              required: true
-              description: The same URL on that broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Location"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/paxos:
     get:
       operationId: getPaxos
@@ -9156,95 +7718,23 @@ paths:
         - topics
       summary: Show the live Paxos state of a partition
       description: Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - no-leader
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
       responses:
         "200":
           description: The state of the Paxos group.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Paxos"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/paxos/events:
     get:
       operationId: followPaxos
@@ -9252,27 +7742,14 @@ paths:
         - topics
       summary: Follow the Paxos messages of a partition, as server-sent events
       description: Each `PaxosEvent` has the messages and disk writes of all replicas for one election, one catch-up or one slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and catch-up, and about one slot per second. It never contains the contents of records. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - no-leader
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
         - schema:
             type: integer
             minimum: 1
@@ -9282,81 +7759,16 @@ paths:
           description: Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt.
           name: slot
           in: query
-        - schema:
-            type: string
-            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          required: false
-          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          name: ticket
-          in: query
+        - $ref: "#/components/parameters/ticket-query"
       responses:
         "200":
           description: The events.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             text/event-stream:
               schema:
                 type: string
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `draining`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/leader:
     post:
       operationId: moveLeader
@@ -9364,27 +7776,23 @@ paths:
         - topics
       summary: Transfer the leadership of a partition
       description: Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - not-a-replica
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
       requestBody:
         required: true
         content:
@@ -9396,95 +7804,12 @@ paths:
       responses:
         "202":
           description: The transfer has started.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/LeaderMove"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`not-a-replica`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `overloaded`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/trim:
     post:
       operationId: trimPartition
@@ -9492,27 +7817,24 @@ paths:
         - topics
       summary: Delete the oldest records of a partition
       description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - offset-out-of-range
+        - not-enough-in-sync
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
       requestBody:
         required: true
         content:
@@ -9524,95 +7846,12 @@ paths:
       responses:
         "200":
           description: Trimmed.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Trimmed"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/next:
     post:
       operationId: fetchNext
@@ -9620,69 +7859,33 @@ paths:
         - groups
       summary: Settle the previous record and lease the next one
       description: "A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-delivery
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records were processed. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records were processed. May be empty.
-          name: done
-          in: query
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records failed. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records failed. May be empty.
-          name: failed
-          in: query
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-          name: released
-          in: query
-        - schema:
-            type: string
-            pattern: ^[0-9]+(ms|s)?$
-            description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
-            example: 10s
-          required: false
-          description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
-          name: delay
-          in: query
-        - schema:
-            type: string
-            description: Shown to operators. The broker keeps the first 200 bytes.
-          required: false
-          description: Shown to operators. The broker keeps the first 200 bytes.
-          name: reason
-          in: query
-        - schema:
-            type: boolean
-            description: "Another attempt cannot help: park the record at once."
-          required: false
-          description: "Another attempt cannot help: park the record at once."
-          name: park
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/done-query"
+        - $ref: "#/components/parameters/failed-query"
+        - $ref: "#/components/parameters/released-query"
+        - $ref: "#/components/parameters/delay-query"
+        - $ref: "#/components/parameters/reason-query"
+        - $ref: "#/components/parameters/park-query"
         - schema:
             type: string
             pattern: ^[0-9]+(ms|s)?$
@@ -9692,17 +7895,7 @@ paths:
           description: "How long to wait for a record. Default: `20s`. At most `60s`."
           name: wait
           in: query
-        - schema:
-            type: string
-            enum:
-              - ordered
-              - queue
-            description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
-            example: queue
-          required: false
-          description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
-          name: mode
-          in: query
+        - $ref: "#/components/parameters/mode-query"
         - schema:
             type: string
             description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
@@ -9710,22 +7903,8 @@ paths:
           description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
           name: from
           in: query
-        - schema:
-            type: boolean
-            description: With `false`, a missing group is an error, and is not created.
-          required: false
-          description: With `false`, a missing group is an error, and is not created.
-          name: create
-          in: query
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-            example: worker-1
-          required: false
-          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-          name: member
-          in: query
+        - $ref: "#/components/parameters/create-query"
+        - $ref: "#/components/parameters/member-query"
         - schema:
             type: string
             pattern: ^[\x21-\x7e]{1,255}$
@@ -9738,24 +7917,8 @@ paths:
         "200":
           description: The value, with the producer’s content type.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Lost:
-              schema:
-                type: string
-                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
-              required: false
-              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              $ref: "#/components/headers/Synod-Lost"
             Synod-Delivery:
               schema:
                 type: string
@@ -9802,35 +7965,17 @@ paths:
               required: false
               description: Grows whenever a partition of an ordered group changes hands.
             Record-Offset:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Offset"
             Record-Partition:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Partition"
             Record-Timestamp:
-              schema:
-                type: string
-              required: true
+              $ref: "#/components/headers/Record-Timestamp"
             Record-Key:
-              schema:
-                type: string
-                description: Percent-encoded.
-              required: false
-              description: Percent-encoded.
+              $ref: "#/components/headers/Record-Key"
             Record-Key-Base64:
-              schema:
-                type: string
-                description: Replaces Record-Key if the key is not UTF-8.
-              required: false
-              description: Replaces Record-Key if the key is not UTF-8.
+              $ref: "#/components/headers/Record-Key-Base64"
             Record-Headers-Base64:
-              schema:
-                type: string
-                description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
-              required: false
-              description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+              $ref: "#/components/headers/Record-Headers-Base64"
             Record-Tombstone:
               schema:
                 type: string
@@ -9845,24 +7990,8 @@ paths:
         "204":
           description: The group had no record to deliver.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Lost:
-              schema:
-                type: string
-                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
-              required: false
-              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              $ref: "#/components/headers/Synod-Lost"
             Synod-Why:
               schema:
                 type: string
@@ -9875,72 +8004,8 @@ paths:
                 description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
               required: true
               description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back."
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/fetch:
     post:
       operationId: fetchRecords
@@ -9948,69 +8013,33 @@ paths:
         - groups
       summary: Settle the previous delivery and lease several records
       description: Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-delivery
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records were processed. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records were processed. May be empty.
-          name: done
-          in: query
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records failed. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records failed. May be empty.
-          name: failed
-          in: query
-        - schema:
-            type: string
-            description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-          required: false
-          description: An earlier delivery whose remaining records are given back without counting an attempt. May be empty.
-          name: released
-          in: query
-        - schema:
-            type: string
-            pattern: ^[0-9]+(ms|s)?$
-            description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
-            example: 10s
-          required: false
-          description: "The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`."
-          name: delay
-          in: query
-        - schema:
-            type: string
-            description: Shown to operators. The broker keeps the first 200 bytes.
-          required: false
-          description: Shown to operators. The broker keeps the first 200 bytes.
-          name: reason
-          in: query
-        - schema:
-            type: boolean
-            description: "Another attempt cannot help: park the record at once."
-          required: false
-          description: "Another attempt cannot help: park the record at once."
-          name: park
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/done-query"
+        - $ref: "#/components/parameters/failed-query"
+        - $ref: "#/components/parameters/released-query"
+        - $ref: "#/components/parameters/delay-query"
+        - $ref: "#/components/parameters/reason-query"
+        - $ref: "#/components/parameters/park-query"
         - schema:
             type: string
             pattern: ^[0-9]+(ms|s)?$
@@ -10020,17 +8049,7 @@ paths:
           description: "How long to wait for a record. Default: `20s`. At most `60s`."
           name: wait
           in: query
-        - schema:
-            type: string
-            enum:
-              - ordered
-              - queue
-            description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
-            example: queue
-          required: false
-          description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
-          name: mode
-          in: query
+        - $ref: "#/components/parameters/mode-query"
         - schema:
             type: string
             description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
@@ -10038,22 +8057,8 @@ paths:
           description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
           name: from
           in: query
-        - schema:
-            type: boolean
-            description: With `false`, a missing group is an error, and is not created.
-          required: false
-          description: With `false`, a missing group is an error, and is not created.
-          name: create
-          in: query
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
-            description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-            example: worker-1
-          required: false
-          description: The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown.
-          name: member
-          in: query
+        - $ref: "#/components/parameters/create-query"
+        - $ref: "#/components/parameters/member-query"
         - schema:
             type: integer
             format: int64
@@ -10088,24 +8093,8 @@ paths:
         "200":
           description: The records. If there are none, `why` replaces `delivery`.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Lost:
-              schema:
-                type: string
-                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
-              required: false
-              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              $ref: "#/components/headers/Synod-Lost"
             Synod-Delivery:
               schema:
                 type: string
@@ -10137,72 +8126,8 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Fetched"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/settle:
     post:
       operationId: settleDelivery
@@ -10210,25 +8135,23 @@ paths:
         - groups
       summary: Report the outcome of leased records, or extend their lease
       description: "`done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-delivery
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       requestBody:
         required: true
         content:
@@ -10241,89 +8164,12 @@ paths:
       responses:
         "200":
           description: The outcome is stored.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Settled"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-delivery`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/groups:
     get:
       operationId: listGroups
@@ -10331,106 +8177,25 @@ paths:
         - groups
       summary: List the consumer groups of all topics
       description: Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-cursor
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            maxLength: 249
-            description: List only names with this prefix.
-          required: false
-          description: List only names with this prefix.
-          name: prefix
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
-        - schema:
-            type: string
-            enum:
-              - name
-              - state
-            description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-          required: false
-          description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-          name: sort
-          in: query
+        - $ref: "#/components/parameters/prefix-query"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - $ref: "#/components/parameters/sort-query"
       responses:
         "200":
           description: A page of groups.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups:
     get:
       operationId: listTopicGroups
@@ -10438,127 +8203,28 @@ paths:
         - groups
       summary: List the consumer groups of a topic
       description: Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - invalid-cursor
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            maxLength: 249
-            description: List only names with this prefix.
-          required: false
-          description: List only names with this prefix.
-          name: prefix
-          in: query
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
-        - schema:
-            type: string
-            enum:
-              - name
-              - state
-            description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-          required: false
-          description: "`state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page."
-          name: sort
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/prefix-query"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - $ref: "#/components/parameters/sort-query"
       responses:
         "200":
           description: A page of groups.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}:
     put:
       operationId: createGroup
@@ -10566,25 +8232,32 @@ paths:
         - groups
       summary: Create a consumer group
       description: The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - group-config-differs
+        - too-many-groups
+        - upgrade-unfinished
+        - invalid-config
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       requestBody:
         required: false
         content:
@@ -10600,24 +8273,8 @@ paths:
         "200":
           description: A matching group already exists.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
@@ -10625,249 +8282,68 @@ paths:
         "201":
           description: Created.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupInfo"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     get:
       operationId: getGroup
       tags:
         - groups
       summary: Show a consumer group with its lag, members and partitions
       description: "`verdict` says whether the group needs attention, and why. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       responses:
         "200":
           description: The group.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupStatus"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     patch:
       operationId: alterGroup
       tags:
         - groups
       summary: Pause or resume a consumer group, or change its settings
       description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - etag-mismatch
+        - invalid-config
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            description: Apply the request only if the group still has this ETag.
-          required: false
-          description: Apply the request only if the group still has this ETag.
-          name: if-match
-          in: header
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/if-match-header"
       requestBody:
         required: true
         content:
@@ -10881,214 +8357,38 @@ paths:
         "200":
           description: Changed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupInfo"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: deleteGroup
       tags:
         - groups
       summary: Delete a consumer group and its positions
       description: "The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - etag-mismatch
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            description: Apply the request only if the group still has this ETag.
-          required: false
-          description: Apply the request only if the group still has this ETag.
-          name: if-match
-          in: header
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/if-match-header"
       responses:
         "204":
           description: Deleted.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/members/{member}:
     delete:
       operationId: removeGroupMember
@@ -11096,25 +8396,18 @@ paths:
         - groups
       summary: Remove a member from an ordered group
       description: Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
         - schema:
             type: string
             pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
@@ -11127,73 +8420,8 @@ paths:
       responses:
         "204":
           description: Removed.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`, `not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/lag:
     get:
       operationId: getGroupLag
@@ -11201,99 +8429,26 @@ paths:
         - groups
       summary: Show the lag of a consumer group over the last 15 minutes
       description: The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter if the group was idle or the coordinator has changed. This call starts the sampling of an idle group. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       responses:
         "200":
           description: The samples.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupLag"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/seek:
     post:
       operationId: seekGroup
@@ -11301,32 +8456,31 @@ paths:
         - groups
       summary: Move a consumer group to another position
       description: Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-offset
+        - invalid-cursor
+        - offset-trimmed
+        - offset-out-of-range
+        - replica-behind
+        - replica-damaged
+        - partition-not-found
+        - etag-mismatch
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            description: Apply the request only if the group still has this ETag.
-          required: false
-          description: Apply the request only if the group still has this ETag.
-          name: if-match
-          in: header
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/if-match-header"
       requestBody:
         required: true
         content:
@@ -11340,106 +8494,14 @@ paths:
         "200":
           description: The old and new positions.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
-              schema:
-                type: string
-                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
-              required: true
-              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              $ref: "#/components/headers/ETag"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupSeekResult"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`, `offset-trimmed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/records:
     get:
       operationId: listGroupRecords
@@ -11447,56 +8509,23 @@ paths:
         - groups
       summary: List the records that are running, waiting or parked
       description: Leased records are sorted by the start of their lease, and others by partition and offset. A page ends early when its records reach 1 MiB. In an ordered group, only the record at the position of a partition is leased or waiting. Keys, values and headers need the right to read the topic. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-cursor
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
-        - schema:
-            type: string
-            enum:
-              - leased
-              - waiting
-              - parked
-            description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-            example: waiting
-          required: true
-          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-          name: state
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
+        - $ref: "#/components/parameters/state-query"
         - schema:
             type: string
             maxLength: 1000
@@ -11508,102 +8537,34 @@ paths:
       responses:
         "200":
           description: A page of records.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/UnfinishedRecordList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     post:
       operationId: changeGroupRecords
       tags:
         - groups
       summary: Retry, park, replay or dismiss records
       description: "Name the `records`, or select all in a `state`, or those in a `state` with an `error`. Records in another state are ignored. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       requestBody:
         required: true
         content:
@@ -11616,89 +8577,12 @@ paths:
       responses:
         "200":
           description: Done.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/RecordsChanged"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/parked:
     get:
       operationId: listParkedRecords
@@ -11706,143 +8590,53 @@ paths:
         - groups
       summary: List the parked records
       description: Short for `records?state=parked`. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - invalid-cursor
+        - replica-behind
+        - replica-damaged
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
       responses:
         "200":
           description: A page of records.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/UnfinishedRecordList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`, `replica-behind`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     post:
       operationId: unparkRecords
       tags:
         - groups
       summary: Replay or dismiss parked records
       description: Short for the actions `replay` and `dismiss` of `POST …/records`, in this order. Needs `manage:{topic}`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
       requestBody:
         required: true
         content:
@@ -11855,89 +8649,12 @@ paths:
       responses:
         "200":
           description: Done.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Unparked"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/groups/{group}/errors:
     get:
       operationId: listGroupErrors
@@ -11945,111 +8662,27 @@ paths:
         - groups
       summary: Count the running, waiting or parked records by their last error
       description: Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or numbers are one error. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - group-not-found
+        - not-enough-in-sync
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a consumer group.
-            example: mailer
-          required: true
-          description: The name of a consumer group.
-          name: group
-          in: path
-        - schema:
-            type: string
-            enum:
-              - leased
-              - waiting
-              - parked
-            description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-            example: waiting
-          required: true
-          description: "`leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator."
-          name: state
-          in: query
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/group-path"
+        - $ref: "#/components/parameters/state-query"
       responses:
         "200":
           description: The errors.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/GroupErrorList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `group-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster:
     get:
       operationId: getCluster
@@ -12060,59 +8693,28 @@ paths:
       responses:
         "200":
           description: The cluster.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Cluster"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     patch:
       operationId: alterCluster
       tags:
         - cluster
       summary: Name the cluster
       description: The name is only a label. The console shows it on every page, even before login, so anyone can read it. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       requestBody:
         required: true
         content:
@@ -12124,83 +8726,12 @@ paths:
       responses:
         "200":
           description: Changed.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Cluster"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/brokers:
     get:
       operationId: listBrokers
@@ -12211,53 +8742,12 @@ paths:
       responses:
         "200":
           description: The brokers.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/BrokerList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/brokers/{broker}:
     get:
       operationId: getBroker
@@ -12265,88 +8755,35 @@ paths:
         - cluster
       summary: Show a broker
       description: Returns one entry of the broker list. Needs credentials, but no particular grant.
+      x-problems:
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
       responses:
         "200":
           description: The broker.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Broker"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: removeBroker
       tags:
         - operations
       summary: Remove a broker from the cluster
       description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they have fewer replicas until one joins. Needs `operate`."
+      x-problems:
+        - not-found
+        - reassignment-in-progress
+        - would-lose-quorum
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
         - schema:
             type: string
             enum:
@@ -12361,18 +8798,6 @@ paths:
         "202":
           description: The operation has started. `Location` shows its progress.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
               schema:
                 type: string
@@ -12384,66 +8809,8 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`, `would-lose-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /livez:
     get:
       operationId: getLive
@@ -12456,71 +8823,23 @@ paths:
         "200":
           description: The check passed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         "503":
           description: The check failed. See `reason`.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /readyz:
     get:
       operationId: getReady
@@ -12533,71 +8852,23 @@ paths:
         "200":
           description: The check passed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         "503":
           description: The check failed. See `reason`.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /writez:
     get:
       operationId: getWritable
@@ -12610,71 +8881,23 @@ paths:
         "200":
           description: The check passed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         "503":
           description: The check failed. See `reason`.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /startupz:
     get:
       operationId: getStarted
@@ -12687,71 +8910,23 @@ paths:
         "200":
           description: The check passed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         "503":
           description: The check failed. See `reason`.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Synod-Cluster:
-              schema:
-                type: string
-                description: The id of the broker’s cluster. Empty until it has joined one.
-              required: true
-              description: The id of the broker’s cluster. Empty until it has joined one.
+              $ref: "#/components/headers/Synod-Cluster"
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Health"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /metrics:
     get:
       operationId: getMetrics
@@ -12762,53 +8937,12 @@ paths:
       responses:
         "200":
           description: The metrics.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             text/plain:
               schema:
                 type: string
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/brokers/{broker}/stop-check:
     get:
       operationId: checkBrokerStop
@@ -12816,72 +8950,19 @@ paths:
         - cluster
       summary: Check whether writes would continue without a broker
       description: "Asks all leaders which replicas are in sync. Without the broker, the metadata and each partition need a majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time. Needs `observe`."
+      x-problems:
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
       responses:
         "200":
           description: The result.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/StopCheck"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster/health:
     get:
       operationId: getClusterHealth
@@ -12892,53 +8973,12 @@ paths:
       responses:
         "200":
           description: One entry per member.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/ClusterHealth"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/rates:
     get:
       operationId: getRates
@@ -12981,53 +9021,12 @@ paths:
       responses:
         "200":
           description: The rates.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Rates"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/histogram:
     get:
       operationId: getHistogram
@@ -13035,16 +9034,14 @@ paths:
         - topics
       summary: Count the records of a topic over time
       description: Counts the retained records by the time at which they were appended. The counts are exact, and come from the index without reading any record. An empty range has no buckets. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - no-leader
+        - no-quorum
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
+        - $ref: "#/components/parameters/topic-path"
         - schema:
             type: string
             maxLength: 40
@@ -13089,71 +9086,12 @@ paths:
       responses:
         "200":
           description: The counts.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Histogram"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster/events:
     get:
       operationId: followCluster
@@ -13161,6 +9099,8 @@ paths:
         - cluster
       summary: Follow what happens in the cluster, as server-sent events
       description: Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, `ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state changes. It covers only the topics that the caller may see, and also works without a majority. Each event is one JSON object with a `type` and a `time`. The broker sends a comment every 15 seconds. A failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame. Needs credentials, but no particular grant.
+      x-problems:
+        - no-leader
       parameters:
         - schema:
             type: string
@@ -13170,13 +9110,7 @@ paths:
           description: The last id received, to continue after it.
           name: after
           in: query
-        - schema:
-            type: string
-            description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          required: false
-          description: From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected.
-          name: ticket
-          in: query
+        - $ref: "#/components/parameters/ticket-query"
         - schema:
             type: string
             description: The last id received. Overrides `after`.
@@ -13187,59 +9121,12 @@ paths:
       responses:
         "200":
           description: The events.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             text/event-stream:
               schema:
                 type: string
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `draining`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/brokers/{broker}/kill:
     post:
       operationId: killBroker
@@ -13247,55 +9134,15 @@ paths:
         - cluster
       summary: Kill a broker of a development cluster
       description: Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under `synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`. Needs `operate`.
+      x-problems:
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
       responses:
         "202":
           description: The broker is about to be killed.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/topics/{topic}/partitions/{partition}/replicas:
     put:
       operationId: moveReplicas
@@ -13303,27 +9150,24 @@ paths:
         - operations
       summary: Move a partition to other brokers
       description: The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
+      x-problems:
+        - topic-not-found
+        - topic-deleted
+        - partition-not-found
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - reassignment-in-progress
+        - invalid-config
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The partition number, starting at 0.
-            example: 0
-          required: true
-          description: The partition number, starting at 0.
-          name: partition
-          in: path
+        - $ref: "#/components/parameters/topic-path"
+        - $ref: "#/components/parameters/partition-path"
       requestBody:
         required: true
         content:
@@ -13338,18 +9182,6 @@ paths:
         "202":
           description: The operation has started. `Location` shows its progress.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
               schema:
                 type: string
@@ -13361,84 +9193,8 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`, `not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/brokers/{broker}/drain:
     post:
       operationId: drainBroker
@@ -13446,32 +9202,20 @@ paths:
         - operations
       summary: Move all replicas off a broker
       description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
+      x-problems:
+        - not-found
+        - reassignment-in-progress
+        - would-lose-quorum
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
       responses:
         "202":
           description: The operation has started. `Location` shows its progress.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
               schema:
                 type: string
@@ -13483,152 +9227,27 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`, `would-lose-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: undrainBroker
       tags:
         - operations
       summary: Return a drained broker to service
       description: Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
+      x-problems:
+        - not-found
+        - reassignment-in-progress
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
+        - $ref: "#/components/parameters/broker-path"
       responses:
         "204":
           description: The broker can hold replicas again.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster/upgrade:
     post:
       operationId: finishUpgrade
@@ -13636,70 +9255,16 @@ paths:
         - cluster
       summary: Finish an upgrade
       description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
+      x-problems:
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       responses:
         "204":
           description: The cluster uses that level.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/operations:
     get:
       operationId: listOperations
@@ -13722,53 +9287,12 @@ paths:
       responses:
         "200":
           description: The operations.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/OperationList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/operations/{operation}:
     get:
       operationId: getOperation
@@ -13776,84 +9300,22 @@ paths:
         - operations
       summary: Show the progress of an operation
       description: The cluster keeps the last 1,000 finished operations. Needs `observe`.
+      x-problems:
+        - not-found
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^op\d{1,10}$
-            description: The id of an operation.
-            example: op7
-          required: true
-          description: The id of an operation.
-          name: operation
-          in: path
+        - $ref: "#/components/parameters/operation-path"
       responses:
         "200":
           description: The operation.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/operations/{operation}/cancel:
     post:
       operationId: cancelOperation
@@ -13861,90 +9323,23 @@ paths:
         - operations
       summary: Cancel an operation
       description: Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
+      x-problems:
+        - not-found
+        - operation-ended
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^op\d{1,10}$
-            description: The id of an operation.
-            example: op7
-          required: true
-          description: The id of an operation.
-          name: operation
-          in: path
+        - $ref: "#/components/parameters/operation-path"
       responses:
         "200":
           description: The current state of the operation.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`operation-ended`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster/rebalance:
     get:
       operationId: planRebalance
@@ -13952,96 +9347,37 @@ paths:
         - operations
       summary: Show what a rebalance would move
       description: A dry run. The list is empty if the cluster is balanced. Needs `operate`.
+      x-problems:
+        - not-enough-brokers
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       responses:
         "200":
           description: The moves.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/RebalancePlan"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     post:
       operationId: rebalance
       tags:
         - operations
       summary: Spread replicas and leaders evenly
       description: Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile. Needs `operate`.
+      x-problems:
+        - not-enough-brokers
+        - reassignment-in-progress
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       responses:
         "202":
           description: The operation has started. `Location` shows its progress.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Location:
               schema:
                 type: string
@@ -14053,60 +9389,8 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`, `upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/cluster/recovery:
     post:
       operationId: recoverCluster
@@ -14114,6 +9398,17 @@ paths:
         - operations
       summary: Recover from a permanently lost majority
       description: Each partition without a majority, and the metadata if it has none, continues with its best surviving copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - would-lose-quorum
+        - replica-damaged
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       requestBody:
         required: true
         content:
@@ -14125,83 +9420,12 @@ paths:
       responses:
         "200":
           description: What was recovered, or would be.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Recovery"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`would-lose-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`replica-damaged`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/whoami:
     get:
       operationId: whoAmI
@@ -14209,65 +9433,20 @@ paths:
         - access
       summary: Show the caller, its grants and its limits
       description: A request without credentials shows what anonymous callers may do.
+      x-problems:
+        - no-leader
       security:
         - bearer: []
         - {}
       responses:
         "200":
           description: The caller.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Caller"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/tokens:
     post:
       operationId: createToken
@@ -14275,6 +9454,13 @@ paths:
         - access
       summary: Create a short-lived token for a browser or an end user
       description: A key can create tokens, and a login can create them for ten minutes at most. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
       requestBody:
         required: false
         content:
@@ -14288,71 +9474,12 @@ paths:
       responses:
         "201":
           description: The token.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Token"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/tickets:
     post:
       operationId: createTicket
@@ -14360,6 +9487,12 @@ paths:
         - access
       summary: Create a ticket for an EventSource or a WebSocket, which cannot send headers
       description: A ticket works once, at any broker, within 30 s. The connection that it opens has all grants of the caller, and ends when the caller’s credentials do. So request it with a token, not with a key, if it is for an end user. Needs credentials, but no particular grant.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
       requestBody:
         required: false
         content:
@@ -14371,65 +9504,12 @@ paths:
       responses:
         "201":
           description: The ticket.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Ticket"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/login:
     post:
       operationId: login
@@ -14437,64 +9517,16 @@ paths:
         - access
       summary: Log a browser in, for the broker’s own pages
       description: Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts 12 hours at most, and never longer than those credentials. The cookie counts only on pages that this broker serves. An open cluster sets none. Needs credentials, but no particular grant.
+      x-problems:
+        - invalid-config
       responses:
         "204":
           description: Logged in.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Set-Cookie:
-              schema:
-                type: string
-                description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
-              required: false
-              description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Set-Cookie"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/logout:
     post:
       operationId: logout
@@ -14502,53 +9534,17 @@ paths:
         - access
       summary: Remove the login cookie from the browser
       description: Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.
+      x-problems:
+        - invalid-config
       security: []
       responses:
         "204":
           description: Logged out.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             Set-Cookie:
-              schema:
-                type: string
-                description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
-              required: false
-              description: "`__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`."
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+              $ref: "#/components/headers/Set-Cookie"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/keys:
     post:
       operationId: createKey
@@ -14556,6 +9552,17 @@ paths:
         - access
       summary: Create a key
       description: Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       requestBody:
         required: true
         content:
@@ -14571,18 +9578,6 @@ paths:
         "201":
           description: Created.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -14593,148 +9588,28 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/CreatedKey"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     get:
       operationId: listKeys
       tags:
         - access
       summary: List the keys, without their secrets
       description: The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+      x-problems:
+        - invalid-cursor
       parameters:
-        - schema:
-            type: integer
-            format: int64
-            minimum: 1
-            maximum: 1000
-            default: 100
-            description: The maximum number of items.
-          required: false
-          description: The maximum number of items.
-          name: limit
-          in: query
-        - schema:
-            type: string
-            maxLength: 700
-            description: The `nextPageToken` of the previous page.
-          required: false
-          description: The `nextPageToken` of the previous page.
-          name: pageToken
-          in: query
+        - $ref: "#/components/parameters/limit-query"
+        - $ref: "#/components/parameters/pageToken-query"
       responses:
         "200":
           description: A page of keys.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/KeyList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/keys/{key}:
     get:
       operationId: getKey
@@ -14742,32 +9617,14 @@ paths:
         - access
       summary: Show a key, without its secret
       description: "`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker. Needs `admin`."
+      x-problems:
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/key-path"
       responses:
         "200":
           description: The key.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -14778,58 +9635,29 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/KeyDetails"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     patch:
       operationId: alterKey
       tags:
         - access
       summary: Change the grants, limits, name or expiry of a key
       description: "A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`."
+      x-problems:
+        - not-found
+        - etag-mismatch
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/key-path"
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.
@@ -14850,18 +9678,6 @@ paths:
         "200":
           description: Changed.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -14872,100 +9688,24 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ChangedKey"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: revokeKey
       tags:
         - access
       summary: Revoke a key and its tokens
       description: Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+      x-problems:
+        - not-found
+        - etag-mismatch
+        - invalid-config
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
-            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-            example: KijqdREQEUr1
-          required: true
-          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
-          name: key
-          in: path
+        - $ref: "#/components/parameters/key-path"
         - schema:
             type: string
             description: Apply the request only if the key still has this ETag.
@@ -14976,89 +9716,12 @@ paths:
       responses:
         "200":
           description: Revoked.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/ChangedKey"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/issuers/{issuer}:
     put:
       operationId: putIssuer
@@ -15066,16 +9729,20 @@ paths:
         - access
       summary: Accept the JWTs of an issuer, or client certificates
       description: Creates or replaces the issuer. The change also applies to open connections. Once an issuer exists, every request needs credentials. If the source of the keys is new, the broker checks that it can fetch them. Needs `admin`.
+      x-problems:
+        - malformed-json
+        - unknown-field
+        - invalid-field
+        - batch-too-large
+        - unsupported-media-type
+        - invalid-config
+        - etag-mismatch
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
-            description: Your name for the issuer.
-            example: backend
-          required: true
-          description: Your name for the issuer.
-          name: issuer
-          in: path
+        - $ref: "#/components/parameters/issuer-path"
         - schema:
             type: string
             description: Apply the request only if the issuer still has this ETag.
@@ -15106,18 +9773,6 @@ paths:
         "200":
           description: Replaced.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -15131,18 +9786,6 @@ paths:
         "201":
           description: Created.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -15153,110 +9796,22 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ChangedIssuer"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`invalid-config`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     get:
       operationId: getIssuer
       tags:
         - access
       summary: Show an issuer and the state of its keys
       description: Returns the view of the responding broker. Needs `admin`.
+      x-problems:
+        - not-found
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
-            description: Your name for the issuer.
-            example: backend
-          required: true
-          description: Your name for the issuer.
-          name: issuer
-          in: path
+        - $ref: "#/components/parameters/issuer-path"
       responses:
         "200":
           description: The issuer.
           headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
             ETag:
               schema:
                 type: string
@@ -15267,58 +9822,23 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Issuer"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
     delete:
       operationId: deleteIssuer
       tags:
         - access
       summary: Stop accepting the credentials of an issuer
       description: Responds when all live brokers reject its callers, also on open connections. Needs `admin`.
+      x-problems:
+        - not-found
+        - etag-mismatch
+        - upgrade-unfinished
+        - no-leader
+        - no-quorum
+        - outcome-unknown
       parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9][\w.-]{0,63}$
-            description: Your name for the issuer.
-            example: backend
-          required: true
-          description: Your name for the issuer.
-          name: issuer
-          in: path
+        - $ref: "#/components/parameters/issuer-path"
         - schema:
             type: string
             description: Apply the request only if the issuer still has this ETag.
@@ -15329,83 +9849,12 @@ paths:
       responses:
         "200":
           description: Deleted.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/ChangedIssuer"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`upgrade-unfinished`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "412":
-          description: "`etag-mismatch`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /v1/issuers:
     get:
       operationId: listIssuers
@@ -15416,53 +9865,12 @@ paths:
       responses:
         "200":
           description: The issuers.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/IssuerList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "401":
-          description: "`unauthenticated`, `token-expired`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`, `forbidden`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "429":
-          description: "`rate-limited`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /.well-known/oauth-protected-resource:
     get:
       operationId: getProtectedResource
@@ -15470,51 +9878,18 @@ paths:
         - access
       summary: Show where OAuth clients can get a token
       description: Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.
+      x-problems:
+        - not-found
       security: []
       responses:
         "200":
           description: The metadata.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/ProtectedResource"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /openapi.json:
     get:
       operationId: getOpenapiJson
@@ -15526,42 +9901,13 @@ paths:
       responses:
         "200":
           description: The document.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 type: object
                 additionalProperties: {}
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /openapi.yaml:
     get:
       operationId: getOpenapiYaml
@@ -15573,41 +9919,12 @@ paths:
       responses:
         "200":
           description: The document.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/yaml:
               schema:
                 type: string
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
   /asyncapi.json:
     get:
       operationId: getAsyncapiJson
@@ -15619,40 +9936,11 @@ paths:
       responses:
         "200":
           description: The document.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Identifies this request in the broker’s log.
-              required: true
-              description: Identifies this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The responding broker.
-              required: true
-              description: The responding broker.
           content:
             application/json:
               schema:
                 type: object
                 additionalProperties: {}
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
         default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
+          $ref: "#/components/responses/Problem"
 webhooks: {}

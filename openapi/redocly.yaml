@@ -1,3 +1,6 @@
 extends:
   - recommended
 telemetry: 'off'
+rules:
+  # All errors are the `default` response. `x-problems` lists their codes, which determine the statuses.
+  operation-4xx-response: 'off'

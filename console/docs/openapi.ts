@@ -1,3 +1,5 @@
+import type { ErrorCode } from '../../src/base/errors.ts'
+
 /** The part of a JSON Schema that the API's document uses. */
 export interface Schema {
   readonly $ref?: string
@@ -26,7 +28,13 @@ export interface ApiDocument {
   readonly info: { readonly version: string; readonly description: string }
   readonly tags: readonly { readonly name: string; readonly description: string }[]
   readonly paths: Readonly<Record<string, Readonly<Record<string, Omit<Operation, 'method' | 'path'>>>>>
-  readonly components: { readonly schemas: Readonly<Record<string, Schema>> }
+  readonly components: {
+    readonly schemas: Readonly<Record<string, Schema>>
+    readonly parameters: Readonly<Record<string, ApiParameter>>
+    readonly headers: NonNullable<ApiResponse['headers']>
+    /** Its codes are those that any request can cause. */
+    readonly responses: { readonly Problem: { readonly 'x-problems': readonly ErrorCode[] } }
+  }
 }
 
 export interface Operation {
@@ -45,6 +53,8 @@ export interface Operation {
     readonly content: Content
   }
   readonly responses: Readonly<Record<string, ApiResponse>>
+  /** The error codes that are particular to the operation. */
+  readonly 'x-problems'?: readonly ErrorCode[]
 }
 
 export interface ApiParameter {
@@ -63,14 +73,30 @@ export interface ApiResponse {
 
 type Content = Readonly<Record<string, { readonly schema?: Schema; readonly example?: unknown }>>
 
-export function operationsOf({ paths }: ApiDocument): Operation[] {
+/** The operations with their shared parameters and headers in place, and without the `default` response for errors. */
+export function operationsOf({ paths, components }: ApiDocument): Operation[] {
+  const resolved = <Part extends object>(part: Part, shared: Readonly<Record<string, Part>>): Part =>
+    '$ref' in part ? shared[nameOf(part as Schema)!]! : part
+  const withHeaders = ({ headers, ...response }: ApiResponse): ApiResponse => ({
+    ...response,
+    ...(headers && { headers: mapValues(headers, (header) => resolved(header, components.headers)) }),
+  })
   return Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]) => ({
-      ...operation,
-      method: method.toUpperCase(),
-      path,
-    })),
+    Object.entries(methods).map(([method, { parameters, responses, ...operation }]) => {
+      const { default: _, ...successes } = responses
+      return {
+        ...operation,
+        ...(parameters && { parameters: parameters.map((each) => resolved(each, components.parameters)) }),
+        responses: mapValues(successes, withHeaders),
+        method: method.toUpperCase(),
+        path,
+      }
+    }),
   )
+}
+
+function mapValues<Value>(record: Readonly<Record<string, Value>>, map: (value: Value) => Value) {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value)]))
 }
 
 /** The name of the schema that this one refers to. */

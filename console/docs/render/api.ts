@@ -1,7 +1,6 @@
 /** Reads the checked-in API documents, so that the reference says what clients are generated from. */
 import { readFileSync } from 'node:fs'
 import { load } from 'js-yaml'
-import { isErrorCode } from '../../../src/base/error-codes.ts'
 import type { ErrorCode } from '../../../src/base/errors.ts'
 import { nameOf, operationsOf, type ApiDocument, type Operation, type Schema } from '../openapi.ts'
 
@@ -42,22 +41,17 @@ interface AsyncapiDocument {
 
 export function readApi(): Api {
   const document = read('openapi/openapi.yaml') as ApiDocument
-  const operations = operationsOf(document)
-  const commonCodes = operations
-    .filter((operation) => !isPublic(operation))
-    .map(errorCodesOf)
-    .reduce((common, codes) => common.filter((code) => codes.includes(code)))
-  return { ...document, operations, schemas: document.components.schemas, commonCodes }
+  const { schemas, responses } = document.components
+  return {
+    ...document,
+    operations: operationsOf(document),
+    schemas,
+    commonCodes: responses.Problem['x-problems'],
+  }
 }
 
 export function isPublic({ security }: Operation): boolean {
   return security?.length === 0
-}
-
-export function errorCodesOf({ responses }: Operation): ErrorCode[] {
-  return Object.entries(responses)
-    .filter(([status]) => !(Number(status) < 400))
-    .flatMap(([, { description }]) => description.split('`').filter(isErrorCode))
 }
 
 export function readSessionApi(): SessionApi {

@@ -4,7 +4,7 @@ import { curlOf, wscatOf } from '../../snippets/curl.ts'
 import { LANGUAGES, type Language } from '../../snippets/languages.ts'
 import { exampleCall } from '../example-call.ts'
 import type { ApiResponse, Operation } from '../openapi.ts'
-import { errorCodesOf, type Api, type Schemas } from './api.ts'
+import type { Api, Schemas } from './api.ts'
 import { exampleFile, type ExampleName } from './examples.ts'
 import { fieldsHtml, fieldsMarkdown, fieldsOf, parameterField, sampleOf, type Field } from './fields.ts'
 import { anchorOf, codeBlock, heading, html, prose, type Html } from './html.ts'
@@ -13,8 +13,6 @@ import { problemTable } from './problem-pages.ts'
 import { FRAMES_PATH, methodBadge } from './reference.ts'
 
 const PLACES = { path: 'Path parameters', query: 'Query parameters', header: 'Request headers' }
-/** Every response has these. */
-const COMMON_HEADERS = ['Request-Id', 'Synod-Broker']
 /** The operations that the clients have a method of their own for, and the programs that show it. */
 const EXAMPLES: Readonly<Record<string, ExampleName>> = {
   produceRecord: 'producer',
@@ -39,7 +37,7 @@ export function operationPage(operation: Operation, { schemas, commonCodes }: Ap
   const { description, needs } = textsOf(operation)
   const inputs = inputsOf(operation, schemas)
   const successes = Object.entries(responses).filter(([status]) => Number(status) < 400)
-  const errors = errorCodesOf(operation).filter((code) => !commonCodes.includes(code))
+  const errors = operation['x-problems'] ?? []
   const outputs = successes.map(([status, response], index) => {
     const isRepeated = successes.slice(0, index).some(([, earlier]) => bodyOf(earlier) === bodyOf(response))
     return outputOf(status, response, isRepeated, schemas)
@@ -143,7 +141,7 @@ interface Output {
 function outputOf(status: string, response: ApiResponse, isRepeated: boolean, schemas: Schemas): Output {
   const [type, content] = Object.entries(response.content ?? {})[0] ?? []
   const body = type === undefined || type === 'application/json' ? '' : ` The type is \`${type}\`.`
-  const headers = Object.entries(response.headers ?? {}).filter(([name]) => !COMMON_HEADERS.includes(name))
+  const headers = Object.entries(response.headers ?? {})
   return {
     status,
     note: response.description + (isRepeated && type !== undefined ? ' The body has the same fields.' : body),

@@ -14,8 +14,8 @@ const PRODUCER = "-H 'Producer-Id: p' -H 'Producer-Epoch: 1' -H 'Producer-Seq: 7
 const fieldError = (pointer: string, code: ErrorCode, detail: string) =>
   [detail, { errors: [{ pointer, code, detail }] }] as const
 
-/** For each code, a request that can fail with it. */
-export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
+/** A request that can fail with each code. The page of a code that is missing here shows a generic one. */
+export const EXAMPLES: Readonly<Partial<Record<ErrorCode, Example>>> = {
   'malformed-request': ['', '/v1/topics/%ZZ', "'%ZZ' is not percent-encoded UTF-8."],
   'malformed-json': [
     `-d '{"records":['`,

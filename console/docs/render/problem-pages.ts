@@ -23,7 +23,7 @@ function problemLink(code: string): Html {
 export function problemPage(code: ErrorCode): Page {
   const { title, cause, retryable, sideEffects } = ERRORS[code]
   const kind = { status: HTTP_STATUS[code], title, retryable, sideEffects }
-  const [options, target, detail, facts = {}] = EXAMPLES[code]
+  const [options, target, detail, facts = {}] = EXAMPLES[code] ?? ['', '/v1/…', `${title}.`]
   const request = `${`curl ${options}`.trim()} 'http://localhost:8080${target}'`
   const problem = toProblem(new SynodError(code, detail, { facts }), 'kZ3x-1', target.replace(/\?.*/, ''))
   const response = JSON.stringify(problem, null, 2)

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { parse } from 'yaml'
+import { operationsOf, type ApiDocument, type Operation } from '../../../console/docs/openapi.ts'
 import { clusterSecretToken } from '../../../src/services/access/tokens.ts'
 import { bearer, devSecret } from '../../services/access/secured-cluster.ts'
 import { startDev } from '../../support/dev-cluster.ts'
@@ -10,30 +11,7 @@ import { eventually, within } from '../../support/eventually.ts'
 import { pluck } from '../../support/lists.ts'
 import { call, json } from '../../system/api.ts'
 
-interface Parameter {
-  readonly name: string
-  readonly in: 'path' | 'query' | 'header'
-  readonly schema: { readonly example?: string | number }
-}
-
-interface Operation {
-  readonly operationId: string
-  readonly parameters?: readonly Parameter[]
-  readonly requestBody?: { readonly content: Record<string, Body> }
-  readonly responses: Record<string, unknown>
-}
-
-interface Body {
-  readonly example?: unknown
-  readonly schema: { readonly example?: unknown }
-}
-
-const document = parse(readFileSync('openapi/openapi.yaml', 'utf8')) as {
-  readonly paths: Record<string, Record<string, Operation>>
-}
-const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
-  Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
-)
+const operations = operationsOf(parse(readFileSync('openapi/openapi.yaml', 'utf8')) as ApiDocument)
 
 /** Values from earlier responses, which replace the examples. */
 interface Known {
@@ -88,7 +66,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
         'if-match': known.etag,
         operation: known.operation,
         key: place === 'path' ? known.key?.id : undefined,
-      }[name] ?? `${example}`
+      }[name] ?? `${example as string | number}`
     if (place === 'path') address = address.replace(`{${name}}`, encodeURIComponent(value))
     else if (place === 'query') query.set(name, value)
     else headers[name] = value
@@ -96,7 +74,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
   const [content] = Object.entries(operation.requestBody?.content ?? {})
   if (content === undefined) return { address: `${address}?${query.toString()}`, init: { method, headers } }
   const [type, { example, schema }] = content
-  const body = example ?? schema.example
+  const body = example ?? schema?.example
   assert.notEqual(body, undefined, `${operation.operationId} has no example of a body`)
   headers['content-type'] = type
   const text = typeof body === 'string' ? body : JSON.stringify(body).replace('DELIVERY', known.delivery)
@@ -111,9 +89,9 @@ test('the documented example of every operation works', async (t) => {
   let operation = 'op1'
   let delivery = ''
 
-  const ordered = operations.toSorted((one, other) => rankOf(one.operation) - rankOf(other.operation))
-  for (const { method, path, operation: described } of ordered) {
-    const { operationId, responses } = described
+  const ordered = operations.toSorted((one, other) => rankOf(one) - rankOf(other))
+  for (const described of ordered) {
+    const { method, path, operationId, responses, 'x-problems': codes = [] } = described
     // The example would take away the broker that the other examples need. cluster-events/feed.test.ts covers it.
     if (operationId === 'killBroker') continue
     const etag = (await call(url, '/v1/topics/orders')).headers.get('etag') ?? ''
@@ -133,7 +111,10 @@ test('the documented example of every operation works', async (t) => {
     const isEndless = /\/(?:stream|events)$/.test(path)
     const text = isEndless ? await firstPiece(response) : await response.text()
     const what = `${method} ${address} -> ${response.status} ${text.slice(0, 300)}`
-    assert.ok(String(response.status) in responses, what)
+    assert.ok(
+      response.ok ? String(response.status) in responses : codes.includes(JSON.parse(text).code),
+      what,
+    )
     assert.equal(response.ok ? undefined : response.status, REFUSED[operationId], what)
     if (operationId === 'createTopic') await fill(url)
     if (operationId === 'createKey') key = JSON.parse(text) as Known['key']

@@ -107,17 +107,7 @@ test('every body has one content type and no top-level union', () => {
     assert.ok(Object.keys(operation.requestBody?.content ?? {}).length <= 1, operation.operationId)
     for (const response of Object.values(operation.responses))
       assert.ok(Object.keys(response.content ?? {}).length <= 1, operation.operationId)
-    const problems = Object.entries(operation.responses).filter(([status]) => /^[45]|default/.test(status))
-    for (const [status, response] of problems)
-      if (!(
-        status === '503' &&
-        operation.operationId.startsWith('get') &&
-        !operation.operationId.includes('Paxos')
-      ))
-        assert.ok(
-          'application/problem+json' in (response.content ?? {}),
-          `${operation.operationId} ${status}`,
-        )
+    assert.deepEqual(operation.responses['default'], { $ref: '#/components/responses/Problem' })
   }
   for (const [name, schema] of Object.entries(document.components.schemas))
     assert.ok(schema.oneOf === undefined && schema.anyOf === undefined, name)

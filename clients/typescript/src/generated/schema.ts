@@ -1340,6 +1340,52 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        /** @description An error (RFC 9457). Some codes add fields, such as `highWatermark`. */
+        Problem: {
+            /**
+             * @description The URL of the page that explains the code.
+             * @example /problems/topic-not-found
+             */
+            type: string;
+            /** @description What the code means. */
+            title: string;
+            /** @description The HTTP status. */
+            status: number;
+            /** @description What went wrong in this request, including the offending value. */
+            detail: string;
+            /** @description The path of the request. */
+            instance: string;
+            code: components["schemas"]["ErrorCode"];
+            /** @description Whether retrying the same request is safe and may succeed. */
+            retryable: boolean;
+            /**
+             * @description Whether something may have been stored or changed.
+             * @enum {string}
+             */
+            sideEffects: "none" | "possible";
+            /** @description What to try next. */
+            hint: string;
+            /** @description The value of the Request-Id header. */
+            requestId: string;
+            /**
+             * Format: int64
+             * @description How long to wait before retrying.
+             */
+            retryAfterMs?: number;
+            /** @description All errors in the request body, each with a JSON pointer. */
+            errors?: {
+                pointer: string;
+                code: string;
+                detail: string;
+            }[];
+        } & {
+            [key: string]: unknown;
+        };
+        /**
+         * @description The machine-readable error code.
+         * @enum {string}
+         */
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
         /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
@@ -1997,52 +2043,6 @@ export interface components {
             sid?: string;
             problem: components["schemas"]["Problem"];
         };
-        /** @description An error (RFC 9457). Some codes add fields, such as `highWatermark`. */
-        Problem: {
-            /**
-             * @description The URL of the page that explains the code.
-             * @example /problems/topic-not-found
-             */
-            type: string;
-            /** @description What the code means. */
-            title: string;
-            /** @description The HTTP status. */
-            status: number;
-            /** @description What went wrong in this request, including the offending value. */
-            detail: string;
-            /** @description The path of the request. */
-            instance: string;
-            code: components["schemas"]["ErrorCode"];
-            /** @description Whether retrying the same request is safe and may succeed. */
-            retryable: boolean;
-            /**
-             * @description Whether something may have been stored or changed.
-             * @enum {string}
-             */
-            sideEffects: "none" | "possible";
-            /** @description What to try next. */
-            hint: string;
-            /** @description The value of the Request-Id header. */
-            requestId: string;
-            /**
-             * Format: int64
-             * @description How long to wait before retrying.
-             */
-            retryAfterMs?: number;
-            /** @description All errors in the request body, each with a JSON pointer. */
-            errors?: {
-                pointer: string;
-                code: string;
-                detail: string;
-            }[];
-        } & {
-            [key: string]: unknown;
-        };
-        /**
-         * @description The machine-readable error code.
-         * @enum {string}
-         */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "unauthenticated" | "token-expired" | "forbidden" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "issuer-unavailable" | "rate-limited" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "too-many-partitions" | "invalid-delivery";
         PongFrame: {
             /** @enum {string} */
             type: "pong";
@@ -5097,10 +5097,152 @@ export interface components {
             bearer_methods_supported: string[];
         };
     };
-    responses: never;
-    parameters: never;
+    responses: {
+        /**
+         * @description An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other codes in its own. The code determines the status, except that `partial-append` has that of its worst result:
+         *
+         *     - 400: `malformed-request`, `malformed-json`, `unknown-field`, `invalid-field`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`
+         *     - 401: `unauthenticated`, `token-expired`
+         *     - 403: `forbidden`, `origin-not-allowed`, `producer-fenced`
+         *     - 404: `topic-not-found`, `partition-not-found`, `not-found`, `group-not-found`
+         *     - 405: `method-not-allowed`
+         *     - 406: `not-acceptable`
+         *     - 408: `request-timeout`
+         *     - 409: `topic-config-differs`, `sequence-gap`, `topic-closed`, `not-a-replica`, `reassignment-in-progress`, `would-lose-quorum`, `operation-ended`, `upgrade-unfinished`, `group-config-differs`, `member-fenced`, `too-many-groups`, `too-many-members`, `too-many-partitions`
+         *     - 410: `offset-trimmed`, `topic-deleted`
+         *     - 412: `offset-mismatch`, `etag-mismatch`
+         *     - 413: `record-too-large`, `batch-too-large`
+         *     - 415: `unsupported-media-type`
+         *     - 416: `offset-out-of-range`
+         *     - 422: `invalid-config`, `idempotency-key-reused`, `not-enough-brokers`
+         *     - 426: `upgrade-required`
+         *     - 429: `rate-limited`
+         *     - 431: `headers-too-large`
+         *     - 500: `internal`
+         *     - 503: `no-leader`, `no-quorum`, `not-enough-in-sync`, `overloaded`, `issuer-unavailable`, `draining`, `replica-damaged`, `partial-append`
+         *     - 504: `outcome-unknown`, `replica-behind`
+         *     - 507: `topic-full`, `disk-full`
+         */
+        Problem: {
+            headers: {
+                [name: string]: unknown;
+            };
+            content: {
+                "application/problem+json": components["schemas"]["Problem"];
+            };
+        };
+    };
+    parameters: {
+        /** @description The name of a topic. */
+        "topic-path": string;
+        /** @description The name of a consumer group. */
+        "group-path": string;
+        /** @description `true` returns 307 if one other broker leads all partitions of the request. */
+        "redirect-query": "true" | "false";
+        /** @description The partition number, starting at 0. */
+        "partition-path": number;
+        /** @description The maximum number of items. */
+        "limit-query": number;
+        /** @description The `nextPageToken` of the previous page. */
+        "pageToken-query": string;
+        /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+        "consistency-query": "local" | "leader" | "linearizable";
+        /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
+        "read-after-header": string;
+        /** @description The id of a broker. */
+        "broker-path": string;
+        /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
+        "from-query": string;
+        /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
+        "ticket-query": string;
+        /** @description List only names with this prefix. */
+        "prefix-query": string;
+        /** @description `all` waits for every in-sync replica, in addition to a majority. */
+        "acks-query": "majority" | "all";
+        /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
+        "idempotency-key-header": string;
+        /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
+        "producer-id-header": string;
+        /** @description A higher epoch fences producers with the same id and a lower epoch. */
+        "producer-epoch-header": number;
+        /** @description The sequence number of the first record. It starts at 0 in each partition. */
+        "producer-seq-header": number;
+        /** @description Append only if the first record gets this offset. */
+        "expected-offset-header": number;
+        /** @description Read only this partition. */
+        "partition-query": number;
+        /** @description Apply the request only if the group still has this ETag. */
+        "if-match-header": string;
+        /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
+        "key-path": string;
+        /** @description Your name for the issuer. */
+        "issuer-path": string;
+        /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
+        "linearizable-query": "true" | "false";
+        /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+        "producer-gaps-header": boolean;
+        /** @description The maximum size of the records. The first record is returned even if it is larger. */
+        "maxBytes-query": number;
+        /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
+        "wait-query": string;
+        /** @description The ETag of a cached response. */
+        "if-none-match-header": string;
+        /** @description An earlier delivery whose remaining records were processed. May be empty. */
+        "done-query": string;
+        /** @description An earlier delivery whose remaining records failed. May be empty. */
+        "failed-query": string;
+        /** @description An earlier delivery whose remaining records are given back without counting an attempt. May be empty. */
+        "released-query": string;
+        /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
+        "delay-query": string;
+        /** @description Shown to operators. The broker keeps the first 200 bytes. */
+        "reason-query": string;
+        /** @description Another attempt cannot help: park the record at once. */
+        "park-query": boolean;
+        /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
+        "mode-query": "ordered" | "queue";
+        /** @description With `false`, a missing group is an error, and is not created. */
+        "create-query": boolean;
+        /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
+        "member-query": string;
+        /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
+        "sort-query": "name" | "state";
+        /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
+        "state-query": "leased" | "waiting" | "parked";
+        /** @description The id of an operation. */
+        "operation-path": string;
+    };
     requestBodies: never;
-    headers: never;
+    headers: {
+        /** @description The same URL on that broker. */
+        Location: string;
+        /** @description The id of the broker’s cluster. Empty until it has joined one. */
+        "Synod-Cluster": string;
+        /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+        ETag: string;
+        /** @description The broker that leads the partition. */
+        "Synod-Leader": string;
+        /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
+        "Record-Slot": string;
+        "Cache-Control": string;
+        /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
+        "Synod-Lost": string;
+        /** @description `true` if an earlier request with this key was already stored. */
+        "Idempotency-Replayed": string;
+        "Record-Offset": string;
+        "Record-Partition": string;
+        "Record-Timestamp": string;
+        /** @description Percent-encoded. */
+        "Record-Key": string;
+        /** @description Replaces Record-Key if the key is not UTF-8. */
+        "Record-Key-Base64": string;
+        /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
+        "Record-Headers-Base64": string;
+        /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
+        "Record-Ballot": string;
+        /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
+        "Set-Cookie": string;
+    };
     pathItems: never;
 }
 export type $defs = Record<string, never>;
@@ -5109,11 +5251,11 @@ export interface operations {
         parameters: {
             query?: {
                 /** @description List only names with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix-query"];
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
                 /** @description List only names that contain this text, in any case. */
                 search?: string;
                 /** @description `activity` (the records of the last 15 minutes), `records` and `size` put the largest first. These values change, so a topic can appear on two pages or on none. */
@@ -5130,73 +5272,25 @@ export interface operations {
             /** @description A page of topics. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["TopicList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getTopic: {
         parameters: {
             query?: {
                 /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-                linearizable?: "true" | "false";
+                linearizable?: components["parameters"]["linearizable-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5205,10 +5299,6 @@ export interface operations {
             /** @description The topic. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -5217,78 +5307,7 @@ export interface operations {
                     "application/json": components["schemas"]["Topic"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     createTopic: {
@@ -5297,7 +5316,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5318,10 +5337,6 @@ export interface operations {
             /** @description A matching topic already exists. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -5333,10 +5348,6 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -5345,105 +5356,7 @@ export interface operations {
                     "application/json": components["schemas"]["Topic"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-config-differs`, `too-many-partitions`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config`, `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     deleteTopic: {
@@ -5455,7 +5368,7 @@ export interface operations {
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5464,104 +5377,11 @@ export interface operations {
             /** @description Deleted. Disk space is reclaimed in the background. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     alterTopic: {
@@ -5573,7 +5393,7 @@ export interface operations {
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5593,10 +5413,6 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -5605,159 +5421,34 @@ export interface operations {
                     "application/json": components["schemas"]["Topic"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `too-many-partitions`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config`, `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     readTopic: {
         parameters: {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-                from?: string;
+                from?: components["parameters"]["from-query"];
                 /** @description The cursor of the previous page. Use it instead of `from`. */
                 cursor?: string;
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the records. The first record is returned even if it is larger. */
-                maxBytes?: number;
+                maxBytes?: components["parameters"]["maxBytes-query"];
                 /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
-                wait?: string;
+                wait?: components["parameters"]["wait-query"];
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5766,10 +5457,6 @@ export interface operations {
             /** @description The page; it may be empty. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -5779,106 +5466,12 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     produceRecord: {
@@ -5891,23 +5484,23 @@ export interface operations {
                 /** @description The target partition. By default it is chosen by key, or round-robin. */
                 partition?: number;
                 /** @description `all` waits for every in-sync replica, in addition to a majority. */
-                acks?: "majority" | "all";
+                acks?: components["parameters"]["acks-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
             };
             header?: {
                 /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
-                "idempotency-key"?: string;
+                "idempotency-key"?: components["parameters"]["idempotency-key-header"];
                 /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
-                "producer-id"?: string;
+                "producer-id"?: components["parameters"]["producer-id-header"];
                 /** @description A higher epoch fences producers with the same id and a lower epoch. */
-                "producer-epoch"?: number;
+                "producer-epoch"?: components["parameters"]["producer-epoch-header"];
                 /** @description The sequence number of the first record. It starts at 0 in each partition. */
-                "producer-seq"?: number;
+                "producer-seq"?: components["parameters"]["producer-seq-header"];
                 /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
-                "producer-gaps"?: boolean;
+                "producer-gaps"?: components["parameters"]["producer-gaps-header"];
                 /** @description Append only if the first record gets this offset. */
-                "expected-offset"?: number;
+                "expected-offset"?: components["parameters"]["expected-offset-header"];
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
                 "record-headers-base64"?: string;
                 /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
@@ -5915,7 +5508,7 @@ export interface operations {
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -5930,16 +5523,9 @@ export interface operations {
             /** @description An earlier attempt was already stored. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The broker that leads the partition. */
-                    "Synod-Leader"?: string;
-                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
-                    "Record-Slot"?: string;
-                    /** @description `true` if an earlier request with this key was already stored. */
-                    "Idempotency-Replayed"?: string;
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -5949,14 +5535,8 @@ export interface operations {
             /** @description Stored. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The broker that leads the partition. */
-                    "Synod-Leader"?: string;
-                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
-                    "Record-Slot"?: string;
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -5966,178 +5546,39 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `producer-fenced`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `record-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `idempotency-key-reused` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `not-enough-in-sync` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-full`, `disk-full` */
-            507: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     produceBatch: {
         parameters: {
             query?: {
                 /** @description `all` waits for every in-sync replica, in addition to a majority. */
-                acks?: "majority" | "all";
+                acks?: components["parameters"]["acks-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
             };
             header?: {
                 /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
-                "idempotency-key"?: string;
+                "idempotency-key"?: components["parameters"]["idempotency-key-header"];
                 /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
-                "producer-id"?: string;
+                "producer-id"?: components["parameters"]["producer-id-header"];
                 /** @description A higher epoch fences producers with the same id and a lower epoch. */
-                "producer-epoch"?: number;
+                "producer-epoch"?: components["parameters"]["producer-epoch-header"];
                 /** @description The sequence number of the first record. It starts at 0 in each partition. */
-                "producer-seq"?: number;
+                "producer-seq"?: components["parameters"]["producer-seq-header"];
                 /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
-                "producer-gaps"?: boolean;
+                "producer-gaps"?: components["parameters"]["producer-gaps-header"];
                 /** @description Append only if the first record gets this offset. */
-                "expected-offset"?: number;
+                "expected-offset"?: components["parameters"]["expected-offset-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -6168,16 +5609,9 @@ export interface operations {
             /** @description An earlier attempt was already stored. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The broker that leads the partition. */
-                    "Synod-Leader"?: string;
-                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
-                    "Record-Slot"?: string;
-                    /** @description `true` if an earlier request with this key was already stored. */
-                    "Idempotency-Replayed"?: string;
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
+                    "Idempotency-Replayed": components["headers"]["Idempotency-Replayed"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6187,14 +5621,8 @@ export interface operations {
             /** @description Stored. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The broker that leads the partition. */
-                    "Synod-Leader"?: string;
-                    /** @description The Paxos slot that holds the records. Omitted for duplicates, and for several partitions. */
-                    "Record-Slot"?: string;
+                    "Synod-Leader": components["headers"]["Synod-Leader"];
+                    "Record-Slot": components["headers"]["Record-Slot"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6204,178 +5632,39 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `producer-fenced`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `record-too-large`, `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `idempotency-key-reused` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-full`, `disk-full` */
-            507: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     ingestRecords: {
         parameters: {
             query?: {
                 /** @description `all` waits for every in-sync replica, in addition to a majority. */
-                acks?: "majority" | "all";
+                acks?: components["parameters"]["acks-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
                 /** @description `false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send. */
                 receipts?: "true" | "false";
             };
             header?: {
                 /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
-                "idempotency-key"?: string;
+                "idempotency-key"?: components["parameters"]["idempotency-key-header"];
                 /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
-                "producer-id"?: string;
+                "producer-id"?: components["parameters"]["producer-id-header"];
                 /** @description A higher epoch fences producers with the same id and a lower epoch. */
-                "producer-epoch"?: number;
+                "producer-epoch"?: components["parameters"]["producer-epoch-header"];
                 /** @description The sequence number of the first record. It starts at 0 in each partition. */
-                "producer-seq"?: number;
+                "producer-seq"?: components["parameters"]["producer-seq-header"];
                 /** @description Append only if the first record gets this offset. */
-                "expected-offset"?: number;
+                "expected-offset"?: components["parameters"]["expected-offset-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -6389,10 +5678,6 @@ export interface operations {
             /** @description One receipt per line, then a final line. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6402,182 +5687,43 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `producer-fenced`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `too-many-partitions`, `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `record-too-large`, `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `idempotency-key-reused` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-full`, `disk-full` */
-            507: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     readPage: {
         parameters: {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-                from?: string;
+                from?: components["parameters"]["from-query"];
                 /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`. */
                 until?: string;
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the records. The first record is returned even if it is larger. */
-                maxBytes?: number;
+                maxBytes?: components["parameters"]["maxBytes-query"];
                 /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
-                wait?: string;
+                wait?: components["parameters"]["wait-query"];
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The ETag of a cached response. */
-                "if-none-match"?: string;
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -6586,13 +5732,9 @@ export interface operations {
             /** @description The page; it may be empty. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Present if the response never changes. */
                     ETag?: string;
-                    "Cache-Control"?: string;
+                    "Cache-Control": components["headers"]["Cache-Control"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6602,13 +5744,9 @@ export interface operations {
             /** @description The cached response is still valid. */
             304: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Present if the response never changes. */
                     ETag?: string;
-                    "Cache-Control"?: string;
+                    "Cache-Control": components["headers"]["Cache-Control"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6616,127 +5754,33 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     readRecord: {
         parameters: {
             query?: {
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The ETag of a cached response. */
-                "if-none-match"?: string;
+                "if-none-match"?: components["parameters"]["if-none-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
                 /** @description The offset of a record. */
                 offset: number;
             };
@@ -6747,26 +5791,18 @@ export interface operations {
             /** @description The value. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Present if the response never changes. */
                     ETag?: string;
-                    "Cache-Control"?: string;
-                    "Record-Offset": string;
-                    "Record-Partition": string;
-                    "Record-Timestamp": string;
-                    /** @description Percent-encoded. */
-                    "Record-Key"?: string;
-                    /** @description Replaces Record-Key if the key is not UTF-8. */
-                    "Record-Key-Base64"?: string;
-                    /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
-                    "Record-Headers-Base64"?: string;
+                    "Cache-Control": components["headers"]["Cache-Control"];
+                    "Record-Offset": components["headers"]["Record-Offset"];
+                    "Record-Partition": components["headers"]["Record-Partition"];
+                    "Record-Timestamp": components["headers"]["Record-Timestamp"];
+                    "Record-Key": components["headers"]["Record-Key"];
+                    "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
+                    "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
                     /** @description The Paxos slot that holds the record. */
                     "Record-Slot"?: string;
-                    /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
-                    "Record-Ballot"?: string;
+                    "Record-Ballot": components["headers"]["Record-Ballot"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -6776,14 +5812,9 @@ export interface operations {
             /** @description The record is a tombstone: it has no value. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description The Paxos slot that holds the record. */
                     "Record-Slot"?: string;
-                    /** @description The ballot that first proposed that slot, as `configuration.round.broker`. */
-                    "Record-Ballot"?: string;
+                    "Record-Ballot": components["headers"]["Record-Ballot"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6791,13 +5822,9 @@ export interface operations {
             /** @description The cached response is still valid. */
             304: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Present if the response never changes. */
                     ETag?: string;
-                    "Cache-Control"?: string;
+                    "Cache-Control": components["headers"]["Cache-Control"];
                     [name: string]: unknown;
                 };
                 content?: never;
@@ -6805,129 +5832,35 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     streamTopic: {
         parameters: {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-                from?: string;
+                from?: components["parameters"]["from-query"];
                 /** @description `false` stops at the current end of the topic, and makes `earliest` the default for `from`. */
                 follow?: "true" | "false";
                 /** @description Read only this partition. */
-                partition?: number;
+                partition?: components["parameters"]["partition-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -6936,10 +5869,6 @@ export interface operations {
             /** @description The records. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -6949,133 +5878,39 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     followEvents: {
         parameters: {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-                from?: string;
+                from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
-                partition?: number;
+                partition?: components["parameters"]["partition-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
                 /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: string;
+                ticket?: components["parameters"]["ticket-query"];
                 /** @description Last-Event-ID for EventSource polyfills. The header takes precedence. */
                 lastEventId?: string;
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
                 /** @description The id of the last event received. Overrides `from`. */
                 "last-event-id"?: string;
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -7084,10 +5919,6 @@ export interface operations {
             /** @description The events. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7097,121 +5928,27 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     subscribeTopic: {
         parameters: {
             query?: {
                 /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
-                from?: string;
+                from?: components["parameters"]["from-query"];
                 /** @description Read only this partition. */
-                partition?: number;
+                partition?: components["parameters"]["partition-query"];
                 /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
-                consistency?: "local" | "leader" | "linearizable";
+                consistency?: components["parameters"]["consistency-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
                 /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: string;
+                ticket?: components["parameters"]["ticket-query"];
                 /** @description Send arrays of up to this many records per frame. */
                 batch?: number;
                 /** @description The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from. */
@@ -7227,11 +5964,11 @@ export interface operations {
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
-                "read-after"?: string;
+                "read-after"?: components["parameters"]["read-after-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -7247,131 +5984,19 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-required` */
-            426: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     openSession: {
         parameters: {
             query?: {
                 /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: string;
+                ticket?: components["parameters"]["ticket-query"];
             };
             header?: never;
             path?: never;
@@ -7386,69 +6011,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-required` */
-            426: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `overloaded`, `draining` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getOffsets: {
@@ -7457,16 +6020,16 @@ export interface operations {
                 /** @description The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`. */
                 at?: string;
                 /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
-                linearizable?: "true" | "false";
+                linearizable?: components["parameters"]["linearizable-query"];
                 /** @description `true` returns 307 if one other broker leads all partitions of the request. */
-                redirect?: "true" | "false";
+                redirect?: components["parameters"]["redirect-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -7475,10 +6038,6 @@ export interface operations {
             /** @description The offsets. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -7488,97 +6047,12 @@ export interface operations {
             /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The same URL on that broker. */
-                    Location: string;
+                    Location: components["headers"]["Location"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getPaxos: {
@@ -7587,9 +6061,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -7598,88 +6072,13 @@ export interface operations {
             /** @description The state of the Paxos group. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Paxos"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     followPaxos: {
@@ -7688,14 +6087,14 @@ export interface operations {
                 /** @description Asks the `paxos` feed for the path of this slot, such as the `Record-Slot` of a receipt. */
                 slot?: number;
                 /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: string;
+                ticket?: components["parameters"]["ticket-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -7704,88 +6103,13 @@ export interface operations {
             /** @description The events. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "text/event-stream": string;
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `draining` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     moveLeader: {
@@ -7794,9 +6118,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -7814,124 +6138,13 @@ export interface operations {
             /** @description The transfer has started. */
             202: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["LeaderMove"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-a-replica` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `overloaded`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     trimPartition: {
@@ -7940,9 +6153,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -7960,151 +6173,40 @@ export interface operations {
             /** @description Trimmed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Trimmed"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     fetchNext: {
         parameters: {
             query?: {
                 /** @description An earlier delivery whose remaining records were processed. May be empty. */
-                done?: string;
+                done?: components["parameters"]["done-query"];
                 /** @description An earlier delivery whose remaining records failed. May be empty. */
-                failed?: string;
+                failed?: components["parameters"]["failed-query"];
                 /** @description An earlier delivery whose remaining records are given back without counting an attempt. May be empty. */
-                released?: string;
+                released?: components["parameters"]["released-query"];
                 /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
-                delay?: string;
+                delay?: components["parameters"]["delay-query"];
                 /** @description Shown to operators. The broker keeps the first 200 bytes. */
-                reason?: string;
+                reason?: components["parameters"]["reason-query"];
                 /** @description Another attempt cannot help: park the record at once. */
-                park?: boolean;
+                park?: components["parameters"]["park-query"];
                 /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
                 wait?: string;
                 /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
-                mode?: "ordered" | "queue";
+                mode?: components["parameters"]["mode-query"];
                 /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
                 from?: string;
                 /** @description With `false`, a missing group is an error, and is not created. */
-                create?: boolean;
+                create?: components["parameters"]["create-query"];
                 /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
-                member?: string;
+                member?: components["parameters"]["member-query"];
             };
             header?: {
                 /** @description A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. */
@@ -8112,9 +6214,9 @@ export interface operations {
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -8123,12 +6225,7 @@ export interface operations {
             /** @description The value, with the producer’s content type. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
-                    "Synod-Lost"?: string;
+                    "Synod-Lost": components["headers"]["Synod-Lost"];
                     /** @description An opaque token for records that were leased together. At most 200 characters. */
                     "Synod-Delivery": string;
                     /** @description The time that is left to settle the records or to extend their lease. */
@@ -8141,15 +6238,12 @@ export interface operations {
                     "Synod-Topic-Id": string;
                     /** @description Grows whenever a partition of an ordered group changes hands. */
                     "Synod-Fence"?: number;
-                    "Record-Offset": string;
-                    "Record-Partition": string;
-                    "Record-Timestamp": string;
-                    /** @description Percent-encoded. */
-                    "Record-Key"?: string;
-                    /** @description Replaces Record-Key if the key is not UTF-8. */
-                    "Record-Key-Base64"?: string;
-                    /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
-                    "Record-Headers-Base64"?: string;
+                    "Record-Offset": components["headers"]["Record-Offset"];
+                    "Record-Partition": components["headers"]["Record-Partition"];
+                    "Record-Timestamp": components["headers"]["Record-Timestamp"];
+                    "Record-Key": components["headers"]["Record-Key"];
+                    "Record-Key-Base64": components["headers"]["Record-Key-Base64"];
+                    "Record-Headers-Base64": components["headers"]["Record-Headers-Base64"];
                     /** @description `true` if the record has no value. */
                     "Record-Tombstone"?: string;
                     [name: string]: unknown;
@@ -8161,144 +6255,41 @@ export interface operations {
             /** @description The group had no record to deliver. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
-                    "Synod-Lost"?: string;
+                    "Synod-Lost": components["headers"]["Synod-Lost"];
                     /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. `limited`: `concurrencyMax` or `ratePerSecond` holds the records back. */
                     "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full" | "limited";
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     fetchRecords: {
         parameters: {
             query?: {
                 /** @description An earlier delivery whose remaining records were processed. May be empty. */
-                done?: string;
+                done?: components["parameters"]["done-query"];
                 /** @description An earlier delivery whose remaining records failed. May be empty. */
-                failed?: string;
+                failed?: components["parameters"]["failed-query"];
                 /** @description An earlier delivery whose remaining records are given back without counting an attempt. May be empty. */
-                released?: string;
+                released?: components["parameters"]["released-query"];
                 /** @description The time until the next attempt, at most 12 hours. Default: the group’s backoff for `failed`, and `1s` for `released`. */
-                delay?: string;
+                delay?: components["parameters"]["delay-query"];
                 /** @description Shown to operators. The broker keeps the first 200 bytes. */
-                reason?: string;
+                reason?: components["parameters"]["reason-query"];
                 /** @description Another attempt cannot help: park the record at once. */
-                park?: boolean;
+                park?: components["parameters"]["park-query"];
                 /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
                 wait?: string;
                 /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
-                mode?: "ordered" | "queue";
+                mode?: components["parameters"]["mode-query"];
                 /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
                 from?: string;
                 /** @description With `false`, a missing group is an error, and is not created. */
-                create?: boolean;
+                create?: components["parameters"]["create-query"];
                 /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
-                member?: string;
+                member?: components["parameters"]["member-query"];
                 /** @description The maximum number of records. */
                 limit?: number;
                 /** @description The maximum size of the keys and values. The first record is returned even if it is larger. */
@@ -8310,9 +6301,9 @@ export interface operations {
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -8321,12 +6312,7 @@ export interface operations {
             /** @description The records. If there are none, `why` replaces `delivery`. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
-                    "Synod-Lost"?: string;
+                    "Synod-Lost": components["headers"]["Synod-Lost"];
                     /** @description An opaque token for records that were leased together. At most 200 characters. */
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
@@ -8339,105 +6325,7 @@ export interface operations {
                     "application/json": components["schemas"]["Fetched"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     settleDelivery: {
@@ -8446,9 +6334,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -8467,128 +6355,26 @@ export interface operations {
             /** @description The outcome is stored. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Settled"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-delivery` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listGroups: {
         parameters: {
             query?: {
                 /** @description List only names with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix-query"];
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
                 /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
-                sort?: "name" | "state";
+                sort?: components["parameters"]["sort-query"];
             };
             header?: never;
             path?: never;
@@ -8599,97 +6385,31 @@ export interface operations {
             /** @description A page of groups. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listTopicGroups: {
         parameters: {
             query?: {
                 /** @description List only names with this prefix. */
-                prefix?: string;
+                prefix?: components["parameters"]["prefix-query"];
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
                 /** @description `state` puts the worst groups first, and adds `totals`. A group whose state changes can move to another page. */
-                sort?: "name" | "state";
+                sort?: components["parameters"]["sort-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -8698,97 +6418,13 @@ export interface operations {
             /** @description A page of groups. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getGroup: {
@@ -8797,9 +6433,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -8808,99 +6444,14 @@ export interface operations {
             /** @description The group. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupStatus"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     createGroup: {
@@ -8909,9 +6460,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -8933,12 +6484,7 @@ export interface operations {
             /** @description A matching group already exists. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
@@ -8948,144 +6494,14 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupInfo"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     deleteGroup: {
@@ -9093,13 +6509,13 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description Apply the request only if the group still has this ETag. */
-                "if-match"?: string;
+                "if-match"?: components["parameters"]["if-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9108,104 +6524,11 @@ export interface operations {
             /** @description Deleted. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     alterGroup: {
@@ -9213,13 +6536,13 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description Apply the request only if the group still has this ETag. */
-                "if-match"?: string;
+                "if-match"?: components["parameters"]["if-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9239,135 +6562,14 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupInfo"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     removeGroupMember: {
@@ -9376,9 +6578,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
                 /** @description The name of a worker. In an ordered group it identifies the member, and in a queue it is only shown. */
                 member: string;
             };
@@ -9389,95 +6591,11 @@ export interface operations {
             /** @description Removed. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found`, `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getGroupLag: {
@@ -9486,9 +6604,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9497,97 +6615,13 @@ export interface operations {
             /** @description The samples. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupLag"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     seekGroup: {
@@ -9595,13 +6629,13 @@ export interface operations {
             query?: never;
             header?: {
                 /** @description Apply the request only if the group still has this ETag. */
-                "if-match"?: string;
+                "if-match"?: components["parameters"]["if-match-header"];
             };
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9620,155 +6654,34 @@ export interface operations {
             /** @description The old and new positions. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
-                    ETag: string;
+                    ETag: components["headers"]["ETag"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupSeekResult"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted`, `offset-trimmed` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `offset-out-of-range` */
-            416: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listGroupRecords: {
         parameters: {
             query: {
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
                 /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
-                state: "leased" | "waiting" | "parked";
+                state: components["parameters"]["state-query"];
                 /** @description Only records whose last failure had this reason, or one that differs only in ids and numbers. */
                 error?: string;
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9777,97 +6690,13 @@ export interface operations {
             /** @description A page of records. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["UnfinishedRecordList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     changeGroupRecords: {
@@ -9876,9 +6705,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -9897,131 +6726,29 @@ export interface operations {
             /** @description Done. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["RecordsChanged"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listParkedRecords: {
         parameters: {
             query?: {
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -10030,97 +6757,13 @@ export interface operations {
             /** @description A page of records. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["UnfinishedRecordList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown`, `replica-behind` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     unparkRecords: {
@@ -10129,9 +6772,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -10151,129 +6794,27 @@ export interface operations {
             /** @description Done. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Unparked"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listGroupErrors: {
         parameters: {
             query: {
                 /** @description `leased`: a worker has it. `waiting`: for its next attempt. `parked`: for an operator. */
-                state: "leased" | "waiting" | "parked";
+                state: components["parameters"]["state-query"];
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The name of a consumer group. */
-                group: string;
+                group: components["parameters"]["group-path"];
             };
             cookie?: never;
         };
@@ -10282,97 +6823,13 @@ export interface operations {
             /** @description The errors. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["GroupErrorList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `group-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getCluster: {
@@ -10387,61 +6844,13 @@ export interface operations {
             /** @description The cluster. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Cluster"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     alterCluster: {
@@ -10465,106 +6874,13 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Cluster"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listBrokers: {
@@ -10579,61 +6895,13 @@ export interface operations {
             /** @description The brokers. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["BrokerList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getBroker: {
@@ -10642,7 +6910,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -10651,70 +6919,13 @@ export interface operations {
             /** @description The broker. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Broker"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     removeBroker: {
@@ -10726,7 +6937,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -10735,10 +6946,6 @@ export interface operations {
             /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
@@ -10747,96 +6954,7 @@ export interface operations {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress`, `would-lose-quorum` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getLive: {
@@ -10851,60 +6969,24 @@ export interface operations {
             /** @description The check passed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description The check failed. See `reason`. */
             503: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
                 };
             };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getReady: {
@@ -10919,60 +7001,24 @@ export interface operations {
             /** @description The check passed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description The check failed. See `reason`. */
             503: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
                 };
             };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getWritable: {
@@ -10987,60 +7033,24 @@ export interface operations {
             /** @description The check passed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description The check failed. See `reason`. */
             503: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
                 };
             };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getStarted: {
@@ -11055,60 +7065,24 @@ export interface operations {
             /** @description The check passed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description The check failed. See `reason`. */
             503: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description The id of the broker’s cluster. Empty until it has joined one. */
-                    "Synod-Cluster": string;
+                    "Synod-Cluster": components["headers"]["Synod-Cluster"];
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Health"];
                 };
             };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getMetrics: {
@@ -11123,61 +7097,13 @@ export interface operations {
             /** @description The metrics. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "text/plain": string;
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     checkBrokerStop: {
@@ -11186,7 +7112,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -11195,70 +7121,13 @@ export interface operations {
             /** @description The result. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["StopCheck"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getClusterHealth: {
@@ -11273,61 +7142,13 @@ export interface operations {
             /** @description One entry per member. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["ClusterHealth"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getRates: {
@@ -11349,61 +7170,13 @@ export interface operations {
             /** @description The rates. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Rates"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getHistogram: {
@@ -11421,7 +7194,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
             };
             cookie?: never;
         };
@@ -11430,88 +7203,13 @@ export interface operations {
             /** @description The counts. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Histogram"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     followCluster: {
@@ -11520,7 +7218,7 @@ export interface operations {
                 /** @description The last id received, to continue after it. */
                 after?: string;
                 /** @description From POST /v1/tickets, for clients that cannot send `Authorization`. Such a request is never redirected. */
-                ticket?: string;
+                ticket?: components["parameters"]["ticket-query"];
             };
             header?: {
                 /** @description The last id received. Overrides `after`. */
@@ -11534,70 +7232,13 @@ export interface operations {
             /** @description The events. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "text/event-stream": string;
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `draining` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     killBroker: {
@@ -11606,7 +7247,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -11619,60 +7260,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     moveReplicas: {
@@ -11681,9 +7269,9 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The name of a topic. */
-                topic: string;
+                topic: components["parameters"]["topic-path"];
                 /** @description The partition number, starting at 0. */
-                partition: number;
+                partition: components["parameters"]["partition-path"];
             };
             cookie?: never;
         };
@@ -11704,10 +7292,6 @@ export interface operations {
             /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
@@ -11716,123 +7300,7 @@ export interface operations {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config`, `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     drainBroker: {
@@ -11841,7 +7309,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -11850,10 +7318,6 @@ export interface operations {
             /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
@@ -11862,96 +7326,7 @@ export interface operations {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress`, `would-lose-quorum` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     undrainBroker: {
@@ -11960,7 +7335,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of a broker. */
-                broker: string;
+                broker: components["parameters"]["broker-path"];
             };
             cookie?: never;
         };
@@ -11969,95 +7344,11 @@ export interface operations {
             /** @description The broker can hold replicas again. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     finishUpgrade: {
@@ -12072,86 +7363,11 @@ export interface operations {
             /** @description The cluster uses that level. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listOperations: {
@@ -12169,61 +7385,13 @@ export interface operations {
             /** @description The operations. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["OperationList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getOperation: {
@@ -12232,7 +7400,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of an operation. */
-                operation: string;
+                operation: components["parameters"]["operation-path"];
             };
             cookie?: never;
         };
@@ -12241,88 +7409,13 @@ export interface operations {
             /** @description The operation. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     cancelOperation: {
@@ -12331,7 +7424,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The id of an operation. */
-                operation: string;
+                operation: components["parameters"]["operation-path"];
             };
             cookie?: never;
         };
@@ -12340,97 +7433,13 @@ export interface operations {
             /** @description The current state of the operation. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `operation-ended` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     planRebalance: {
@@ -12445,88 +7454,13 @@ export interface operations {
             /** @description The moves. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["RebalancePlan"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     rebalance: {
@@ -12541,10 +7475,6 @@ export interface operations {
             /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
@@ -12553,87 +7483,7 @@ export interface operations {
                     "application/json": components["schemas"]["Operation"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress`, `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     recoverCluster: {
@@ -12657,106 +7507,13 @@ export interface operations {
             /** @description What was recovered, or would be. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Recovery"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `would-lose-quorum` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `replica-damaged`, `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     whoAmI: {
@@ -12771,70 +7528,13 @@ export interface operations {
             /** @description The caller. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Caller"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     createToken: {
@@ -12861,88 +7561,13 @@ export interface operations {
             /** @description The token. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Token"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     createTicket: {
@@ -12966,79 +7591,13 @@ export interface operations {
             /** @description The ticket. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["Ticket"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     login: {
@@ -13053,70 +7612,12 @@ export interface operations {
             /** @description Logged in. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
-                    "Set-Cookie"?: string;
+                    "Set-Cookie": components["headers"]["Set-Cookie"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     logout: {
@@ -13131,61 +7632,21 @@ export interface operations {
             /** @description Logged out. */
             204: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
-                    /** @description `__Host-synod-` and the start of the cluster’s id. On localhost without TLS, it has no `__Host-`. */
-                    "Set-Cookie"?: string;
+                    "Set-Cookie": components["headers"]["Set-Cookie"];
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listKeys: {
         parameters: {
             query?: {
                 /** @description The maximum number of items. */
-                limit?: number;
+                limit?: components["parameters"]["limit-query"];
                 /** @description The `nextPageToken` of the previous page. */
-                pageToken?: string;
+                pageToken?: components["parameters"]["pageToken-query"];
             };
             header?: never;
             path?: never;
@@ -13196,61 +7657,13 @@ export interface operations {
             /** @description A page of keys. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["KeyList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     createKey: {
@@ -13278,10 +7691,6 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the key, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13290,105 +7699,7 @@ export interface operations {
                     "application/json": components["schemas"]["CreatedKey"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getKey: {
@@ -13397,7 +7708,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                key: components["parameters"]["key-path"];
             };
             cookie?: never;
         };
@@ -13406,10 +7717,6 @@ export interface operations {
             /** @description The key. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the key, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13418,60 +7725,7 @@ export interface operations {
                     "application/json": components["schemas"]["KeyDetails"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     revokeKey: {
@@ -13483,7 +7737,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                key: components["parameters"]["key-path"];
             };
             cookie?: never;
         };
@@ -13492,115 +7746,13 @@ export interface operations {
             /** @description Revoked. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["ChangedKey"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     alterKey: {
@@ -13612,7 +7764,7 @@ export interface operations {
             };
             path: {
                 /** @description The 12 characters after `synod_key_`, or `anonymous` for callers without credentials. */
-                key: string;
+                key: components["parameters"]["key-path"];
             };
             cookie?: never;
         };
@@ -13632,10 +7784,6 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the key, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13644,123 +7792,7 @@ export interface operations {
                     "application/json": components["schemas"]["ChangedKey"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getIssuer: {
@@ -13769,7 +7801,7 @@ export interface operations {
             header?: never;
             path: {
                 /** @description Your name for the issuer. */
-                issuer: string;
+                issuer: components["parameters"]["issuer-path"];
             };
             cookie?: never;
         };
@@ -13778,10 +7810,6 @@ export interface operations {
             /** @description The issuer. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13790,60 +7818,7 @@ export interface operations {
                     "application/json": components["schemas"]["Issuer"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     putIssuer: {
@@ -13855,7 +7830,7 @@ export interface operations {
             };
             path: {
                 /** @description Your name for the issuer. */
-                issuer: string;
+                issuer: components["parameters"]["issuer-path"];
             };
             cookie?: never;
         };
@@ -13892,10 +7867,6 @@ export interface operations {
             /** @description Replaced. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13907,10 +7878,6 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     /** @description Identifies this revision of the issuer, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
@@ -13919,114 +7886,7 @@ export interface operations {
                     "application/json": components["schemas"]["ChangedIssuer"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     deleteIssuer: {
@@ -14038,7 +7898,7 @@ export interface operations {
             };
             path: {
                 /** @description Your name for the issuer. */
-                issuer: string;
+                issuer: components["parameters"]["issuer-path"];
             };
             cookie?: never;
         };
@@ -14047,106 +7907,13 @@ export interface operations {
             /** @description Deleted. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["ChangedIssuer"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `upgrade-unfinished` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `etag-mismatch` */
-            412: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     listIssuers: {
@@ -14161,61 +7928,13 @@ export interface operations {
             /** @description The issuers. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["IssuerList"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unauthenticated`, `token-expired` */
-            401: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed`, `forbidden` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `rate-limited` */
-            429: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getProtectedResource: {
@@ -14230,52 +7949,13 @@ export interface operations {
             /** @description The metadata. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/json": components["schemas"]["ProtectedResource"];
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getOpenapiJson: {
@@ -14290,10 +7970,6 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -14302,33 +7978,7 @@ export interface operations {
                     };
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getOpenapiYaml: {
@@ -14343,43 +7993,13 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
                     "application/yaml": string;
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
     getAsyncapiJson: {
@@ -14394,10 +8014,6 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Identifies this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The responding broker. */
-                    "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -14406,33 +8022,7 @@ export interface operations {
                     };
                 };
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `issuer-unavailable`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
+            default: components["responses"]["Problem"];
         };
     };
 }

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { TICKET_LIFETIME_MS } from '../../../services/access/tickets.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems, responseHeaders } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
 import { loginCookie } from '../server/browser-credentials.ts'
@@ -31,7 +31,7 @@ const ticketSchema = z
   })
   .openapi('Ticket')
 
-const cookieHeaders = responseHeaders.extend({
+const cookieHeaders = z.object({
   'Set-Cookie': z
     .string()
     .optional()
@@ -56,7 +56,8 @@ export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
       request: {
         body: { content: json(ticketSpecSchema, { origin: 'https://shop.example' }), required: false },
       },
-      responses: { 201: jsonResponse('The ticket.', ticketSchema), ...problems(...INVALID_BODY) },
+      responses: { 201: jsonResponse('The ticket.', ticketSchema) },
+      problems: INVALID_BODY,
     },
     handle: (c) => {
       const origin = c.req.valid('json').origin ?? c.req.header('origin')
@@ -76,10 +77,8 @@ export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
         'Exchanges the key, token or JWT in `Authorization` for a cookie that scripts cannot read. The login lasts ' +
         '12 hours at most, and never longer than those credentials. The cookie counts only on pages that this ' +
         'broker serves. An open cluster sets none.',
-      responses: {
-        204: { description: 'Logged in.', headers: cookieHeaders },
-        ...problems('invalid-config'),
-      },
+      responses: { 204: { description: 'Logged in.', headers: cookieHeaders } },
+      problems: ['invalid-config'],
     },
     handle: (request, response, { ports, principal }) => {
       if (!principal.isOpen) {
@@ -104,10 +103,8 @@ export const BROWSER_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Remove the login cookie from the browser',
       description:
         'Brokers store no logins, so a copy of the cookie stays valid until it expires or its key is revoked.',
-      responses: {
-        204: { description: 'Logged out.', headers: cookieHeaders },
-        ...problems('invalid-config'),
-      },
+      responses: { 204: { description: 'Logged out.', headers: cookieHeaders } },
+      problems: ['invalid-config'],
     },
     handle: (request, response, { ports }) => {
       const headers = { 'Set-Cookie': loginCookie(request, ports.cluster.clusterId, '', 0) }

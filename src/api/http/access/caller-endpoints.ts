@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { explainRules, RULE_OUTCOMES } from '../../../services/access/rule-outcomes.ts'
 import { TOKEN_LIFETIME_MS } from '../../../services/access/tokens.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -79,7 +79,8 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
       access: 'anyone',
       summary: 'Show the caller, its grants and its limits',
       description: 'A request without credentials shows what anonymous callers may do.',
-      responses: { 200: jsonResponse('The caller.', callerSchema), ...problems('no-leader') },
+      responses: { 200: jsonResponse('The caller.', callerSchema) },
+      problems: ['no-leader'],
     },
     handle: (c) => {
       const { id, name, isOpen = false, grants, limits, expiresAtMs } = c.env.principal
@@ -116,10 +117,8 @@ export const CALLER_ENDPOINTS: readonly Endpoint[] = [
           required: false,
         },
       },
-      responses: {
-        201: jsonResponse('The token.', tokenSchema),
-        ...problems(...INVALID_BODY, 'invalid-config'),
-      },
+      responses: { 201: jsonResponse('The token.', tokenSchema) },
+      problems: [...INVALID_BODY, 'invalid-config'],
     },
     handle: (c) => {
       const { grants, subject, expiresInMs = TOKEN_LIFETIME_MS.default } = c.req.valid('json')

@@ -6,7 +6,7 @@ import { authorOf } from '../../../services/access/principal.ts'
 import { SynodError } from '../../../base/errors.ts'
 import { conditionalHeaders, requiredTag } from '../api/etag.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { timeText } from '../records/timestamp.ts'
 import { RESOURCE_METADATA_PATH, resourceUrl } from '../server/caller.ts'
 import {
@@ -59,8 +59,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('Replaced.', changedIssuerSchema, etagHeaders),
         201: jsonResponse('Created.', changedIssuerSchema, etagHeaders),
-        ...problems(...INVALID_BODY, 'invalid-config', ...CHANGE_CODES),
       },
+      problems: [...INVALID_BODY, 'invalid-config', ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
@@ -83,7 +83,6 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       description: 'Sorted by name. A cluster has at most 20, so the list has no pages.',
       responses: {
         200: jsonResponse('The issuers.', z.object({ items: z.array(issuerSchema) }).openapi('IssuerList')),
-        ...problems(),
       },
     },
     handle: (c) => {
@@ -101,7 +100,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show an issuer and the state of its keys',
       description: 'Returns the view of the responding broker.',
       request: { params },
-      responses: { 200: jsonResponse('The issuer.', issuerSchema, etagHeaders), ...problems('not-found') },
+      responses: { 200: jsonResponse('The issuer.', issuerSchema, etagHeaders) },
+      problems: ['not-found'],
     },
     handle: (c) => {
       const { issuer: name } = c.req.valid('param')
@@ -124,10 +124,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Stop accepting the credentials of an issuer',
       description: 'Responds when all live brokers reject its callers, also on open connections.',
       request: { params, headers: ifMatch },
-      responses: {
-        200: jsonResponse('Deleted.', changedIssuerSchema),
-        ...problems('not-found', ...CHANGE_CODES),
-      },
+      responses: { 200: jsonResponse('Deleted.', changedIssuerSchema) },
+      problems: ['not-found', ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { issuer: name } = c.req.valid('param')
@@ -145,7 +143,8 @@ export const ISSUER_ENDPOINTS: readonly Endpoint[] = [
       access: 'public',
       summary: 'Show where OAuth clients can get a token',
       description: 'Protected resource metadata (RFC 9728). It exists only while the cluster accepts JWTs.',
-      responses: { 200: jsonResponse('The metadata.', resourceSchema), ...problems('not-found') },
+      responses: { 200: jsonResponse('The metadata.', resourceSchema) },
+      problems: ['not-found'],
     },
     handle: (c) => {
       const issuers = c.env.ports.access.issuers().filter((issuer) => issuer.kind === 'jwt')

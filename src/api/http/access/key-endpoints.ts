@@ -7,7 +7,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { conditionalHeaders, etagOf, requiredRevision } from '../api/etag.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
-import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { listSchema, time } from '../api/schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { brokersBehind, grantsSchema, limitsChangeSchema, limitsSchema } from './schemas.ts'
@@ -77,10 +77,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret.',
       request: { body: { content: json(keySpecSchema, KEY_SPEC), required: true } },
-      responses: {
-        201: jsonResponse('Created.', createdKeySchema, etagHeaders),
-        ...problems(...INVALID_BODY, ...CHANGE_CODES),
-      },
+      responses: { 201: jsonResponse('Created.', createdKeySchema, etagHeaders) },
+      problems: [...INVALID_BODY, ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { expiresAt, limits = {}, ...spec } = c.req.valid('json')
@@ -104,10 +102,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       summary: 'List the keys, without their secrets',
       description: 'The entry `anonymous` comes first. The keys follow, sorted by id.',
       request: { query: pageQuery },
-      responses: {
-        200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('KeyList')),
-        ...problems('invalid-cursor'),
-      },
+      responses: { 200: jsonResponse('A page of keys.', listSchema(keySchema).openapi('KeyList')) },
+      problems: ['invalid-cursor'],
     },
     handle: (c) => {
       const { limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
@@ -130,7 +126,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       description:
         '`lastUsedAt` covers all brokers that respond. The rest is the view of the responding broker.',
       request: { params: keyParams },
-      responses: { 200: jsonResponse('The key.', usedKeySchema, etagHeaders), ...problems('not-found') },
+      responses: { 200: jsonResponse('The key.', usedKeySchema, etagHeaders) },
+      problems: ['not-found'],
     },
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
@@ -166,10 +163,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
           required: true,
         },
       },
-      responses: {
-        200: jsonResponse('Changed.', changedKeySchema, etagHeaders),
-        ...problems('not-found', 'etag-mismatch', ...INVALID_BODY, ...CHANGE_CODES),
-      },
+      responses: { 200: jsonResponse('Changed.', changedKeySchema, etagHeaders) },
+      problems: ['not-found', 'etag-mismatch', ...INVALID_BODY, ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { key: id } = c.req.valid('param')
@@ -193,10 +188,8 @@ export const KEY_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Responds when all live brokers reject the key and have ended its open connections. This cannot be undone.',
       request: { params: keyParams, headers: ifMatch },
-      responses: {
-        200: jsonResponse('Revoked.', changedKeySchema),
-        ...problems('not-found', 'etag-mismatch', ...CHANGE_CODES),
-      },
+      responses: { 200: jsonResponse('Revoked.', changedKeySchema) },
+      problems: ['not-found', 'etag-mismatch', ...CHANGE_CODES],
     },
     handle: async (c) => {
       const { key: id } = c.req.valid('param')

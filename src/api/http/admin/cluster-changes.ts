@@ -5,7 +5,7 @@ import { SynodError } from '../../../base/errors.ts'
 import { BROKERS_PER_CLUSTER_MAX } from '../../../base/ids.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { operationJson } from '../api/operation-json.ts'
-import { INVALID_BODY, json, jsonResponse, problems, UNREACHABLE } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, UNREACHABLE } from '../api/responses.ts'
 import { bounded, brokerIdSchema, count, partitionNumber } from '../api/schemas.ts'
 import { recoveryJson } from '../../../services/metadata/port/operation.ts'
 import { locationOf, namedBroker, started } from './operations.ts'
@@ -71,10 +71,8 @@ export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
       access: 'operate',
       summary: 'Show what a rebalance would move',
       description: 'A dry run. The list is empty if the cluster is balanced.',
-      responses: {
-        200: jsonResponse('The moves.', rebalanceSchema),
-        ...problems('not-enough-brokers', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('The moves.', rebalanceSchema) },
+      problems: ['not-enough-brokers', ...UNREACHABLE],
     },
     handle: async (c) => {
       const moves = await c.env.ports.operations.planRebalance()
@@ -93,10 +91,8 @@ export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Moves replicas from brokers with many to brokers with few, such as a new one, and evens out the ' +
         'preferred leaders. No partition ends in fewer failure domains. Reads and writes continue meanwhile.',
-      responses: {
-        202: started,
-        ...problems('not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished', ...UNREACHABLE),
-      },
+      responses: { 202: started },
+      problems: ['not-enough-brokers', 'reassignment-in-progress', 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
       const operation = await c.env.ports.operations.rebalance(authorOf(c.env.principal))
@@ -116,10 +112,8 @@ export const CLUSTER_CHANGE_ENDPOINTS: readonly Endpoint[] = [
         'copy. **Data that only the lost brokers held is lost, even if it was acknowledged.** The lost brokers are ' +
         'removed, and their stores can never rejoin. It needs no controller, and responds when the partitions work.',
       request: { body: { content: json(recoveryRequestSchema, { dryRun: true }), required: true } },
-      responses: {
-        200: jsonResponse('What was recovered, or would be.', recoverySchema),
-        ...problems(...INVALID_BODY, 'would-lose-quorum', 'replica-damaged', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('What was recovered, or would be.', recoverySchema) },
+      problems: [...INVALID_BODY, 'would-lose-quorum', 'replica-damaged', ...UNREACHABLE],
     },
     handle: async (c) => {
       const { dryRun: isDryRun, lost: named } = c.req.valid('json')

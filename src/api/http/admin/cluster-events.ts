@@ -1,7 +1,6 @@
 import { SynodError } from '../../../base/errors.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
-import { problems } from '../api/responses.ts'
 import { CLUSTER_FEED } from '../feeds/cluster-feed.ts'
 import { feedEndpoint } from '../feeds/feed-endpoint.ts'
 
@@ -14,7 +13,7 @@ export const CLUSTER_EVENTS_ENDPOINT = feedEndpoint(CLUSTER_FEED, {
     'Starts with a `SnapshotEvent` and the recent history. Then come `BrokerEvent`, `LeaderEvent`, ' +
     '`ControllerEvent`, `ReplicaEvent`, `TopicEvent` and `OperationEvent`, and a new snapshot whenever the state ' +
     'changes. It covers only the topics that the caller may see, and also works without a majority.',
-  responses: problems('no-leader', 'draining'),
+  problems: ['no-leader', 'draining'],
 })
 
 export const KILL_ENDPOINT: Endpoint = {
@@ -29,7 +28,8 @@ export const KILL_ENDPOINT: Endpoint = {
       'Sends SIGKILL to the broker’s process, so that you can watch a failover. This exists only under ' +
       '`synod dev`, which starts the broker again after 5 seconds. `GET /v1/cluster` then has the field `dev`.',
     request: { params: brokerParams },
-    responses: { 202: { description: 'The broker is about to be killed.' }, ...problems('not-found') },
+    responses: { 202: { description: 'The broker is about to be killed.' } },
+    problems: ['not-found'],
   },
   handle: async (_request, response, { options, ports, params: [id = ''] }) => {
     const { dev } = options

@@ -6,14 +6,7 @@ import { CLUSTER_NAME, CLUSTER_NAME_HINT } from '../../../base/ids.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import { endpoint, type Endpoint, type Route } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
-import {
-  INVALID_BODY,
-  jsonResponse,
-  problems,
-  responseHeaders,
-  textResponse,
-  UNREACHABLE,
-} from '../api/responses.ts'
+import { INVALID_BODY, jsonResponse, textResponse, UNREACHABLE } from '../api/responses.ts'
 import { RequestCaller } from '../server/caller.ts'
 import { clusterName, type RequestContext } from '../server/context.ts'
 import { probeResponse, type ProbePath } from './probes.ts'
@@ -38,10 +31,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       access: 'credentials',
       summary: 'Show the cluster and its controller',
       description: 'Returns the view of the responding broker.',
-      responses: {
-        200: jsonResponse('The cluster.', clusterSchema),
-        ...problems(),
-      },
+      responses: { 200: jsonResponse('The cluster.', clusterSchema) },
     },
     handle: (c) => c.json(clusterJson(c.env), 200),
   }),
@@ -63,10 +53,8 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
           required: true,
         },
       },
-      responses: {
-        200: jsonResponse('Changed.', clusterSchema),
-        ...problems(...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('Changed.', clusterSchema) },
+      problems: [...INVALID_BODY, 'upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
       await c.env.ports.operations.renameCluster(c.req.valid('json').name, authorOf(c.env.principal))
@@ -84,10 +72,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Lists all members, sorted by id. Removed brokers are not included. Each broker reports its own disk space, ' +
         'rate and latency, so these are omitted if it does not respond. Rate and latency need the right `observe`.',
-      responses: {
-        200: jsonResponse('The brokers.', brokerListSchema),
-        ...problems(),
-      },
+      responses: { 200: jsonResponse('The brokers.', brokerListSchema) },
     },
     handle: async (c) => c.json({ items: await describeBrokers(c.env) }, 200),
   }),
@@ -103,10 +88,8 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       request: {
         params: brokerParams,
       },
-      responses: {
-        200: jsonResponse('The broker.', brokerSchema),
-        ...problems('not-found'),
-      },
+      responses: { 200: jsonResponse('The broker.', brokerSchema) },
+      problems: ['not-found'],
     },
     handle: async (c) => {
       return c.json(namedMember(await describeBrokers(c.env), c.req.valid('param').broker), 200)
@@ -150,10 +133,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       access: 'observe',
       summary: 'Show metrics in the Prometheus text format',
       description: 'Returns the counters, gauges and histograms of this broker only.',
-      responses: {
-        200: textResponse('The metrics.', 'text/plain'),
-        ...problems(),
-      },
+      responses: { 200: textResponse('The metrics.', 'text/plain') },
     },
     handle: async (c) => c.text(await c.env.options.metrics(), 200),
   }),
@@ -203,7 +183,7 @@ interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
 }
 
 function probe(route: Probe): Endpoint {
-  const headers = responseHeaders.extend({
+  const headers = z.object({
     'Synod-Cluster': z.string().describe('The id of the broker’s cluster. Empty until it has joined one.'),
   })
   return endpoint({
@@ -215,7 +195,6 @@ function probe(route: Probe): Endpoint {
       responses: {
         200: { ...jsonResponse('The check passed.', healthSchema), headers },
         503: { ...jsonResponse('The check failed. See `reason`.', healthSchema), headers },
-        ...problems(),
       },
     },
     handle: (c) => {

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import type { BrokerHealth } from '../../../base/observability/health.ts'
 import { endpoint } from '../api/endpoint.ts'
-import { jsonResponse, problems } from '../api/responses.ts'
+import { jsonResponse } from '../api/responses.ts'
 import { brokerIdSchema, count } from '../api/schemas.ts'
 
 const conditionSchema = z
@@ -71,7 +71,7 @@ export const HEALTH_ENDPOINT = endpoint({
       'Asks every member for its own view, over the internal port, and has it probe its links. `report` is omitted ' +
       'if a broker does not respond, so its health is unknown. With broken links, the call can take 25 seconds. ' +
       '`synod doctor` compares and explains the views.',
-    responses: { 200: jsonResponse('One entry per member.', clusterHealthSchema), ...problems() },
+    responses: { 200: jsonResponse('One entry per member.', clusterHealthSchema) },
   },
   handle: async (c) => {
     const { cluster } = c.env.ports

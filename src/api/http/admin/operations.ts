@@ -8,15 +8,7 @@ import { operationListSchema, operationSchema, replicasSchema } from '../api/clu
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { operationJson } from '../api/operation-json.ts'
 import { brokerParams, integerParameter, partitionParams } from '../api/parameters.ts'
-import {
-  INVALID_BODY,
-  json,
-  jsonResponse,
-  PARTITION_MISSING,
-  problems,
-  responseHeaders,
-  UNREACHABLE,
-} from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, PARTITION_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { findTopicPartition } from './partitions.ts'
 
 const LIST_LIMIT = 100
@@ -25,20 +17,17 @@ const BROKER_ID_MAX = 65_535
 export const started = {
   description: 'The operation has started. `Location` shows its progress.',
   content: json(operationSchema),
-  headers: responseHeaders.extend({
+  headers: z.object({
     Location: z.string().openapi({ description: 'The URL of the operation.', example: '/v1/operations/op7' }),
   }),
 }
-const leavingResponses = {
-  202: started,
-  ...problems(
-    'not-found',
-    'reassignment-in-progress',
-    'would-lose-quorum',
-    'not-enough-brokers',
-    ...UNREACHABLE,
-  ),
-}
+const LEAVING_CODES = [
+  'not-found',
+  'reassignment-in-progress',
+  'would-lose-quorum',
+  'not-enough-brokers',
+  ...UNREACHABLE,
+] as const
 const operationParams = z.object({
   operation: z
     .string()
@@ -64,17 +53,15 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         params: partitionParams,
         body: { content: json(replicasSchema, { brokers: ['2', '3'] }), required: true },
       },
-      responses: {
-        202: started,
-        ...problems(
-          ...PARTITION_MISSING,
-          ...INVALID_BODY,
-          'reassignment-in-progress',
-          'invalid-config',
-          'not-enough-brokers',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: { 202: started },
+      problems: [
+        ...PARTITION_MISSING,
+        ...INVALID_BODY,
+        'reassignment-in-progress',
+        'invalid-config',
+        'not-enough-brokers',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       const { operations } = c.env.ports
@@ -105,7 +92,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
             .describe('Confirms that the broker is permanently lost.'),
         }),
       },
-      responses: leavingResponses,
+      responses: { 202: started },
+      problems: LEAVING_CODES,
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
@@ -126,7 +114,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         'The broker remains a member but receives no new replicas. You can then shut it down permanently or ' +
         'return it to service. The request is rejected if the other brokers cannot take its replicas.',
       request: { params: brokerParams },
-      responses: leavingResponses,
+      responses: { 202: started },
+      problems: LEAVING_CODES,
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
@@ -144,10 +133,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Return a drained broker to service',
       description: 'Allows new replicas on the broker again. Does nothing if the broker is not drained.',
       request: { params: brokerParams },
-      responses: {
-        204: { description: 'The broker can hold replicas again.', headers: responseHeaders },
-        ...problems('not-found', 'reassignment-in-progress', ...UNREACHABLE),
-      },
+      responses: { 204: { description: 'The broker can hold replicas again.' } },
+      problems: ['not-found', 'reassignment-in-progress', ...UNREACHABLE],
     },
     handle: async (c) => {
       await c.env.ports.operations.activate(
@@ -167,10 +154,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Finish an upgrade',
       description:
         'Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.',
-      responses: {
-        204: { description: 'The cluster uses that level.', headers: responseHeaders },
-        ...problems('upgrade-unfinished', ...UNREACHABLE),
-      },
+      responses: { 204: { description: 'The cluster uses that level.' } },
+      problems: ['upgrade-unfinished', ...UNREACHABLE],
     },
     handle: async (c) => {
       await c.env.ports.operations.finishUpgrade(authorOf(c.env.principal))
@@ -196,10 +181,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
           }),
         }),
       },
-      responses: {
-        200: jsonResponse('The operations.', operationListSchema),
-        ...problems(),
-      },
+      responses: { 200: jsonResponse('The operations.', operationListSchema) },
     },
     handle: (c) => {
       const { limit = LIST_LIMIT } = c.req.valid('query')
@@ -217,10 +199,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show the progress of an operation',
       description: 'The cluster keeps the last 1,000 finished operations.',
       request: { params: operationParams },
-      responses: {
-        200: jsonResponse('The operation.', operationSchema),
-        ...problems('not-found', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('The operation.', operationSchema) },
+      problems: ['not-found', ...UNREACHABLE],
     },
     handle: async (c) => {
       const { operation: id } = c.req.valid('param')
@@ -244,10 +224,8 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         'reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained ' +
         'or removed can receive replicas again.',
       request: { params: operationParams },
-      responses: {
-        200: jsonResponse('The current state of the operation.', operationSchema),
-        ...problems('not-found', 'operation-ended', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('The current state of the operation.', operationSchema) },
+      problems: ['not-found', 'operation-ended', ...UNREACHABLE],
     },
     handle: async (c) => {
       const operation = await c.env.ports.operations.cancel(

@@ -9,7 +9,6 @@ import {
   json,
   jsonResponse,
   PARTITION_MISSING,
-  problems,
   redirectResponse,
   UNREACHABLE,
 } from '../api/responses.ts'
@@ -54,15 +53,15 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('The offsets.', offsetsSchema),
         307: redirectResponse,
-        ...problems(
-          ...PARTITION_MISSING,
-          'invalid-offset',
-          'invalid-cursor',
-          'no-leader',
-          'no-quorum',
-          'replica-behind',
-        ),
       },
+      problems: [
+        ...PARTITION_MISSING,
+        'invalid-offset',
+        'invalid-cursor',
+        'no-leader',
+        'no-quorum',
+        'replica-behind',
+      ],
     },
     handle: async (c) => {
       const { ports, path, search } = c.env
@@ -98,10 +97,8 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show the live Paxos state of a partition',
       description: 'Returns the leader’s view, or the responding broker’s view if the leader is unreachable.',
       request: { params: partitionParams },
-      responses: {
-        200: jsonResponse('The state of the Paxos group.', paxosSchema),
-        ...problems(...PARTITION_MISSING, 'no-leader'),
-      },
+      responses: { 200: jsonResponse('The state of the Paxos group.', paxosSchema) },
+      problems: [...PARTITION_MISSING, 'no-leader'],
     },
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
@@ -119,7 +116,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       'slot, on one clock. The stream starts with what the brokers have kept. Then it adds each election and ' +
       'catch-up, and about one slot per second. It never contains the contents of records.',
     request: { params: partitionParams, query: z.object({ slot: slotSchema, ticket }) },
-    responses: problems(...PARTITION_MISSING, 'no-leader', 'draining'),
+    problems: [...PARTITION_MISSING, 'no-leader', 'draining'],
   }),
   endpoint({
     route: {
@@ -137,17 +134,15 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         params: partitionParams,
         body: { content: json(leaderMoveSchema, { broker: '2' }), required: true },
       },
-      responses: {
-        202: jsonResponse('The transfer has started.', leaderMoveSchema),
-        ...problems(
-          ...PARTITION_MISSING,
-          ...INVALID_BODY,
-          'not-a-replica',
-          'not-enough-in-sync',
-          'overloaded',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: { 202: jsonResponse('The transfer has started.', leaderMoveSchema) },
+      problems: [
+        ...PARTITION_MISSING,
+        ...INVALID_BODY,
+        'not-a-replica',
+        'not-enough-in-sync',
+        'overloaded',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
@@ -172,19 +167,17 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         params: partitionParams,
         body: { content: json(trimSchema, { beforeOffset: 17 }), required: true },
       },
-      responses: {
-        200: jsonResponse('Trimmed.', trimmedSchema),
-        ...problems(
-          ...PARTITION_MISSING,
-          ...INVALID_BODY,
-          'offset-out-of-range',
-          'not-enough-in-sync',
-          'overloaded',
-          'draining',
-          'replica-damaged',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: { 200: jsonResponse('Trimmed.', trimmedSchema) },
+      problems: [
+        ...PARTITION_MISSING,
+        ...INVALID_BODY,
+        'offset-out-of-range',
+        'not-enough-in-sync',
+        'overloaded',
+        'draining',
+        'replica-damaged',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))

@@ -6,7 +6,7 @@ import type { Rates } from '../../../services/insight/port/statistics.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { integerParameter, topicParams } from '../api/parameters.ts'
-import { jsonResponse, problems, TOPIC_MISSING } from '../api/responses.ts'
+import { jsonResponse, TOPIC_MISSING } from '../api/responses.ts'
 import { histogramSchema, ratesSchema } from '../api/statistics-schemas.ts'
 import { parseTimestamp, timeText } from '../records/timestamp.ts'
 import { findTopic, namedPartition } from '../records/topic-lookup.ts'
@@ -74,7 +74,7 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
         'Counts only the topics that the caller may see. Every replica keeps the history of its partition in ' +
         'memory, so the history survives as long as one replica keeps running.',
       request: { query: ratesQuery },
-      responses: { 200: jsonResponse('The rates.', ratesSchema), ...problems() },
+      responses: { 200: jsonResponse('The rates.', ratesSchema) },
     },
     handle: async (c) => {
       const { by = 'broker', minutes = MINUTES.default, topics: names } = c.req.valid('query')
@@ -114,10 +114,8 @@ export const STATISTICS_ENDPOINTS: readonly Endpoint[] = [
         'Counts the retained records by the time at which they were appended. The counts are exact, and come from ' +
         'the index without reading any record. An empty range has no buckets.',
       request: { params: topicParams, query: histogramQuery },
-      responses: {
-        200: jsonResponse('The counts.', histogramSchema),
-        ...problems(...TOPIC_MISSING, 'partition-not-found', 'no-leader', 'no-quorum'),
-      },
+      responses: { 200: jsonResponse('The counts.', histogramSchema) },
+      problems: [...TOPIC_MISSING, 'partition-not-found', 'no-leader', 'no-quorum'],
     },
     handle: async (c) => {
       const { from, to, buckets = BUCKETS.default, partition } = c.req.valid('query')

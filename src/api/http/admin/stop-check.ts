@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import { IMPACTS } from '../../../base/status.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
-import { jsonResponse, problems } from '../api/responses.ts'
+import { jsonResponse } from '../api/responses.ts'
 import { count, partitionNumber, topicNameSchema } from '../api/schemas.ts'
 import { namedMember } from './cluster.ts'
 
@@ -55,7 +55,8 @@ export const STOP_CHECK_ENDPOINT = endpoint({
       'majority in sync, and at least `minInSync`. `internalTopics` is the worst impact on the topics that store ' +
       'consumer groups and the audit log. The result reserves nothing: check and stop one broker at a time.',
     request: { params: brokerParams },
-    responses: { 200: jsonResponse('The result.', stopCheckSchema), ...problems('not-found') },
+    responses: { 200: jsonResponse('The result.', stopCheckSchema) },
+    problems: ['not-found'],
   },
   handle: async (c) => {
     const { cluster } = c.env.ports

@@ -7,7 +7,7 @@ import { TOPIC_NAME, type Topic, type TopicQuery } from '../../../base/topic.ts'
 import { endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { booleanParameter } from '../api/parameters.ts'
-import { jsonResponse, problems } from '../api/responses.ts'
+import { jsonResponse } from '../api/responses.ts'
 import { topicListSchema } from '../api/statistics-schemas.ts'
 import type { RequestContext } from '../server/context.ts'
 import { rateJson, topicSummaryJson } from './to-json.ts'
@@ -54,10 +54,8 @@ export const LIST_TOPICS_ENDPOINT = endpoint({
       'Lists only the topics that the caller may see. Statistics cost one request to each broker, and can be up to ' +
       '5 seconds old in a cluster with thousands of partitions.',
     request: { query: topicListQuery },
-    responses: {
-      200: jsonResponse('A page of topics.', topicListSchema),
-      ...problems('invalid-cursor'),
-    },
+    responses: { 200: jsonResponse('A page of topics.', topicListSchema) },
+    problems: ['invalid-cursor'],
   },
   handle: async (c) => {
     const query = c.req.valid('query')

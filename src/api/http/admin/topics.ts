@@ -5,15 +5,7 @@ import type { Topic } from '../../../base/topic.ts'
 import { conditionalHeaders, etagOf, requiredRevision, requiredTag } from '../api/etag.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { linearizable, topicParams } from '../api/parameters.ts'
-import {
-  INVALID_BODY,
-  json,
-  jsonResponse,
-  problems,
-  responseHeaders,
-  TOPIC_MISSING,
-  UNREACHABLE,
-} from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { configChange, topicChangeSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -39,16 +31,16 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('A matching topic already exists.', topicSchema, etagHeaders),
         201: jsonResponse('Created.', topicSchema, etagHeaders),
-        ...problems(
-          ...INVALID_BODY,
-          'topic-config-differs',
-          'too-many-partitions',
-          'upgrade-unfinished',
-          'invalid-config',
-          'not-enough-brokers',
-          ...UNREACHABLE,
-        ),
       },
+      problems: [
+        ...INVALID_BODY,
+        'topic-config-differs',
+        'too-many-partitions',
+        'upgrade-unfinished',
+        'invalid-config',
+        'not-enough-brokers',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
@@ -75,10 +67,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         params: topicParams,
         query: z.object({ linearizable }),
       },
-      responses: {
-        200: jsonResponse('The topic.', topicSchema, etagHeaders),
-        ...problems(...TOPIC_MISSING, 'no-leader', 'no-quorum'),
-      },
+      responses: { 200: jsonResponse('The topic.', topicSchema, etagHeaders) },
+      problems: [...TOPIC_MISSING, 'no-leader', 'no-quorum'],
     },
     handle: async (c) => {
       const options = { linearizable: c.req.valid('query').linearizable === 'true' }
@@ -106,19 +96,17 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
           required: true,
         },
       },
-      responses: {
-        200: jsonResponse('Changed.', topicSchema, etagHeaders),
-        ...problems(
-          ...TOPIC_MISSING,
-          ...INVALID_BODY,
-          'etag-mismatch',
-          'too-many-partitions',
-          'upgrade-unfinished',
-          'invalid-config',
-          'not-enough-brokers',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: { 200: jsonResponse('Changed.', topicSchema, etagHeaders) },
+      problems: [
+        ...TOPIC_MISSING,
+        ...INVALID_BODY,
+        'etag-mismatch',
+        'too-many-partitions',
+        'upgrade-unfinished',
+        'invalid-config',
+        'not-enough-brokers',
+        ...UNREACHABLE,
+      ],
     },
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')
@@ -140,10 +128,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Delete a topic and its records',
       description: 'This cannot be undone. A later topic with the same name is a different topic.',
       request: { params: topicParams, headers: ifMatch },
-      responses: {
-        204: { description: 'Deleted. Disk space is reclaimed in the background.', headers: responseHeaders },
-        ...problems(...TOPIC_MISSING, 'etag-mismatch', ...UNREACHABLE),
-      },
+      responses: { 204: { description: 'Deleted. Disk space is reclaimed in the background.' } },
+      problems: [...TOPIC_MISSING, 'etag-mismatch', ...UNREACHABLE],
     },
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')

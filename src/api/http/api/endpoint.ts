@@ -3,6 +3,7 @@ import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { RouteConfig, RouteHandler } from '@hono/zod-openapi'
 import type { Handler } from 'hono'
 
+import type { ErrorCode } from '../../../base/errors.ts'
 import type { ProduceParts } from '../records/append.ts'
 import type { BodyKind } from '../server/body-reader.ts'
 import type { AccessRule } from '../server/caller.ts'
@@ -18,6 +19,8 @@ export type Route = RouteConfig & {
   readonly access: AccessRule
   readonly summary: string
   readonly description: string
+  /** The errors of this operation, besides those that any request can cause. Tests fail on any other. */
+  readonly problems?: readonly ErrorCode[]
 }
 
 /** One request and its response. Handlers get it as `c.env`. */

@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../../base/errors.ts'
-import { responseHeaders } from './responses.ts'
 
 type Resource = 'topic' | 'group' | 'key' | 'issuer'
 
@@ -10,7 +9,7 @@ export function conditionalHeaders(resource: Resource, remark = '') {
   const etag = `Identifies this revision of the ${resource}, for If-Match. ${remark}`.trim()
   const condition = `Apply the request only if the ${resource} still has this ETag.`
   return {
-    etagHeaders: responseHeaders.extend({ ETag: z.string().describe(etag) }),
+    etagHeaders: z.object({ ETag: z.string().describe(etag) }),
     ifMatch: z.object({ 'if-match': z.string().optional().describe(condition) }),
   }
 }

@@ -3,10 +3,13 @@ import { stringify } from 'yaml'
 
 import { isNamedRight, type Right } from '../../../services/access/grants.ts'
 import { nameFor, REQUIREMENTS } from '../../../services/access/requirements.ts'
+import { ERROR_CODES } from '../../../base/error-codes.ts'
 import { VERSION } from '../../../base/version.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
-import { ACCESS_CODES, withProblems } from '../api/responses.ts'
+import { COMMON_CODES } from '../api/responses.ts'
+import { problemSchema } from '../api/schemas.ts'
 import { EVENT_SCHEMAS } from '../feeds/feeds.ts'
+import { HTTP_STATUS } from '../problem.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
 
 const OPTIONAL_CREDENTIALS = [{ bearer: [] }, {}]
@@ -16,7 +19,8 @@ const DESCRIPTION =
   'broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the ' +
   'error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this ' +
   'reference at /docs/api. In request bodies, an optional field that is null counts as omitted, unless its ' +
-  'description gives null a meaning.'
+  'description gives null a meaning. Every response has the headers `Request-Id`, which identifies the request ' +
+  'in the broker’s log, and `Synod-Broker`, the id of the responding broker.'
 
 const TAGS = [
   { name: 'topics', description: 'Topics and their partitions' },
@@ -43,6 +47,21 @@ const INFO = {
   tags: TAGS,
 }
 
+const codeList = (codes: readonly string[]) => codes.map((code) => `\`${code}\``).join(', ')
+
+const PROBLEM_RESPONSE = {
+  description: [
+    'An error. Any request can fail with the codes in this response’s `x-problems`, and each operation lists its other ' +
+      'codes in its own. The code determines the status, except that `partial-append` has that of its worst result:\n',
+    ...Array.from(
+      new Set(Object.values(HTTP_STATUS)),
+      (status) => `- ${status}: ${codeList(ERROR_CODES.filter((code) => HTTP_STATUS[code] === status))}`,
+    ),
+  ].join('\n'),
+  content: { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } },
+  'x-problems': COMMON_CODES,
+}
+
 export function openapiDocument(endpoints: readonly Endpoint[]): object {
   const app = new OpenAPIHono()
   app.openAPIRegistry.registerComponent('securitySchemes', 'bearer', {
@@ -51,21 +70,76 @@ export function openapiDocument(endpoints: readonly Endpoint[]): object {
     description:
       'A key or a token. A cluster without keys that only its own machine can reach needs neither.',
   })
+  app.openAPIRegistry.register('Problem', problemSchema)
+  app.openAPIRegistry.registerComponent('responses', 'Problem', PROBLEM_RESPONSE)
   for (const { route } of endpoints)
-    if (route.hide !== true) app.openAPIRegistry.registerPath(withAccess(route))
+    if (route.hide !== true) app.openAPIRegistry.registerPath(operationOf(route))
   // No operation references the frames, but generated clients need their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   for (const [name, event] of Object.entries(EVENT_SCHEMAS)) app.openAPIRegistry.register(name, event)
-  return app.getOpenAPI31Document(INFO)
+  return withSharedParts(app.getOpenAPI31Document(INFO) as unknown as Document)
 }
 
-/** Turns the route's `access` into a sentence, a security requirement and error responses. */
-function withAccess({ access, ...route }: Route): RouteConfig {
-  if (access === 'public') return { ...route, security: [] }
-  const responses = withProblems(route.responses, ACCESS_CODES)
-  if (access === 'anyone') return { ...route, responses, security: OPTIONAL_CREDENTIALS }
-  return { ...route, responses, description: `${route.description} Needs ${needsText(access)}.` }
+/** Turns `problems` into the default response, and `access` into a sentence or a security requirement. */
+function operationOf({ access, problems = [], ...route }: Route): RouteConfig {
+  const codes = [...new Set(problems)].filter((code) => !COMMON_CODES.includes(code))
+  const operation = {
+    ...route,
+    ...(codes.length > 0 && { 'x-problems': codes }),
+    responses: { ...route.responses, default: { $ref: '#/components/responses/Problem' } },
+  }
+  if (access === 'public') return { ...operation, security: [] }
+  if (access === 'anyone') return { ...operation, security: OPTIONAL_CREDENTIALS }
+  return { ...operation, description: `${route.description} Needs ${needsText(access)}.` }
+}
+
+interface Document {
+  readonly paths: Record<string, Record<string, Operation>>
+  readonly components: Record<string, Record<string, unknown>>
+}
+
+interface Operation {
+  readonly parameters?: Record<number, { readonly name: string; readonly in: string }>
+  readonly responses: Record<string, { readonly headers?: Record<string, unknown> }>
+}
+
+/** A place where a parameter or a response header is defined, and its name as a component. */
+interface Use {
+  readonly parent: Record<string, unknown>
+  readonly key: string
+  readonly name: string
+}
+
+/** Moves the parameters and response headers that several operations have in common to `components`. */
+function withSharedParts(document: Document): Document {
+  const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods))
+  const parameters = operations.flatMap(({ parameters: parent = {} }) =>
+    Object.entries(parent).map(([key, { name, in: place }]) => ({ parent, key, name: `${name}-${place}` })),
+  )
+  const headers = operations
+    .flatMap(({ responses }) => Object.values(responses))
+    .flatMap(({ headers: parent = {} }) => Object.keys(parent).map((key) => ({ parent, key, name: key })))
+  document.components['parameters'] = share('parameters', parameters)
+  document.components['headers'] = share('headers', headers)
+  return document
+}
+
+/** Replaces the most frequent definition of each name by references, if it is repeated. Returns these definitions. */
+function share(section: string, uses: readonly Use[]): Record<string, unknown> {
+  const alike = new Map<string, Use[]>()
+  for (const use of uses) {
+    const text = JSON.stringify([use.name, use.parent[use.key]])
+    alike.set(text, [...(alike.get(text) ?? []), use])
+  }
+  const shared: Record<string, unknown> = {}
+  for (const group of [...alike.values()].sort((a, b) => b.length - a.length)) {
+    const { name, parent, key } = group[0]!
+    if (group.length === 1 || name in shared) continue
+    shared[name] = parent[key]
+    for (const use of group) use.parent[use.key] = { $ref: `#/components/${section}/${name}` }
+  }
+  return shared
 }
 
 function needsText(access: Exclude<Route['access'], 'public' | 'anyone'>): string {

@@ -15,7 +15,7 @@ import { HEALTH_ENDPOINT } from '../admin/health.ts'
 import { STOP_CHECK_ENDPOINT } from '../admin/stop-check.ts'
 import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { jsonResponse, textResponse } from '../api/responses.ts'
 import { CONSOLE_ENDPOINTS } from '../console/endpoints.ts'
 import { GROUP_ENDPOINTS } from '../groups/groups.ts'
 import { LAG_ENDPOINT } from '../groups/lag.ts'
@@ -69,10 +69,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
       access: 'public',
       summary: 'Show this document as JSON',
       description: 'For tools that read JSON.',
-      responses: {
-        200: jsonResponse('The document.', z.record(z.string(), z.unknown())),
-        ...problems(),
-      },
+      responses: { 200: jsonResponse('The document.', z.record(z.string(), z.unknown())) },
     },
     handle: (c) => c.json((openapi ??= { ...openapiDocument(ENDPOINTS) }), 200),
   }),
@@ -85,10 +82,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
       access: 'public',
       summary: 'Show this document as YAML',
       description: 'For tools and people that read YAML.',
-      responses: {
-        200: textResponse('The document.', 'application/yaml'),
-        ...problems(),
-      },
+      responses: { 200: textResponse('The document.', 'application/yaml') },
     },
     handle: (c) => c.body((yaml ??= openapiYaml()), 200, { 'Content-Type': 'application/yaml' }),
   }),
@@ -101,10 +95,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
       access: 'public',
       summary: 'Show the AsyncAPI document of WebSocket sessions',
       description: 'Describes the frames of `/v1/ws`.',
-      responses: {
-        200: jsonResponse('The document.', z.record(z.string(), z.unknown())),
-        ...problems(),
-      },
+      responses: { 200: jsonResponse('The document.', z.record(z.string(), z.unknown())) },
     },
     handle: (c) => c.json((asyncapi ??= { ...asyncapiDocument() }), 200),
   }),

@@ -20,7 +20,7 @@ const HEARTBEAT_MS = 15_000
 
 type FeedRoute = Pick<
   Route,
-  'path' | 'operationId' | 'tags' | 'summary' | 'description' | 'request' | 'responses'
+  'path' | 'operationId' | 'tags' | 'summary' | 'description' | 'request' | 'problems'
 >
 
 export const afterSchema = z.string().max(1_024).optional()
@@ -37,8 +37,8 @@ const STREAM_TEXT =
   'failure ends the stream with a `problem` event. Sessions get the same events with a `watch` frame.'
 
 /**
- * Serves a feed as server-sent events. The path parameters, if any, are the topic and the partition. `route.responses`
- * lists only the problems. A route with a query of its own cannot be resumed.
+ * Serves a feed as server-sent events. The path parameters, if any, are the topic and the partition.
+ * A route with a query of its own cannot be resumed.
  */
 export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
   return {
@@ -51,7 +51,7 @@ export function feedEndpoint(feed: FeedDefinition, route: FeedRoute): Endpoint {
         ...(route.request?.query === undefined && RESUMING),
         ...route.request,
       },
-      responses: { 200: textResponse('The events.', 'text/event-stream'), ...route.responses },
+      responses: { 200: textResponse('The events.', 'text/event-stream') },
     },
     isStream: true,
     handle: (request, response, context, { query }) => {

@@ -10,15 +10,7 @@ import { memberNameSchema } from '../api/group-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { topicParams } from '../api/parameters.ts'
-import {
-  INVALID_BODY,
-  json,
-  jsonResponse,
-  problems,
-  responseHeaders,
-  TOPIC_MISSING,
-  UNREACHABLE,
-} from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
 import { configChange } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
 import { findTopic, topicNotFound } from '../records/topic-lookup.ts'
@@ -73,10 +65,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       description:
         'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
       request: { query: groupListQuery },
-      responses: {
-        200: jsonResponse('A page of groups.', groupListSchema),
-        ...problems('invalid-cursor', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
+      problems: ['invalid-cursor', ...UNREACHABLE],
     },
     handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
   }),
@@ -90,10 +80,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       summary: 'List the consumer groups of a topic',
       description: 'Lists the groups that the caller may see, sorted by name.',
       request: { params: topicParams, query: groupListQuery },
-      responses: {
-        200: jsonResponse('A page of groups.', groupListSchema),
-        ...problems(...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE),
-      },
+      responses: { 200: jsonResponse('A page of groups.', groupListSchema) },
+      problems: [...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE],
     },
     handle: async (c) => {
       const topic = await findTopic(c.env, c.req.valid('param').topic)
@@ -115,8 +103,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('A matching group already exists.', groupInfoSchema, etagHeaders),
         201: jsonResponse('Created.', groupInfoSchema, etagHeaders),
-        ...problems(...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config'),
       },
+      problems: [...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config'],
     },
     handle: async (c) => {
       const { groups } = c.env.ports
@@ -143,10 +131,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Show a consumer group with its lag, members and partitions',
       description: '`verdict` says whether the group needs attention, and why.',
       request: { params: groupParams },
-      responses: {
-        200: jsonResponse('The group.', groupStatusSchema, etagHeaders),
-        ...problems(...GROUP_CODES),
-      },
+      responses: { 200: jsonResponse('The group.', groupStatusSchema, etagHeaders) },
+      problems: GROUP_CODES,
     },
     handle: async (c) => {
       const ref = await groupRef(c.env)
@@ -174,10 +160,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
           required: true,
         },
       },
-      responses: {
-        200: jsonResponse('Changed.', groupInfoSchema, etagHeaders),
-        ...problems(...GROUP_CODES, ...INVALID_BODY, 'etag-mismatch', 'invalid-config'),
-      },
+      responses: { 200: jsonResponse('Changed.', groupInfoSchema, etagHeaders) },
+      problems: [...GROUP_CODES, ...INVALID_BODY, 'etag-mismatch', 'invalid-config'],
     },
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
@@ -200,10 +184,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
         'The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that ' +
         'starts over creates the group again, unless `autoCreateGroups` is off.',
       request: { params: groupParams, headers: ifMatch },
-      responses: {
-        204: { description: 'Deleted.', headers: responseHeaders },
-        ...problems(...GROUP_CODES, 'etag-mismatch'),
-      },
+      responses: { 204: { description: 'Deleted.' } },
+      problems: [...GROUP_CODES, 'etag-mismatch'],
     },
     handle: async (c) => {
       const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
@@ -221,10 +203,8 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       summary: 'Remove a member from an ordered group',
       description: 'Its partitions go to the other members. A member that is still running can join again.',
       request: { params: groupParams.extend({ member: memberNameSchema }) },
-      responses: {
-        204: { description: 'Removed.', headers: responseHeaders },
-        ...problems(...GROUP_CODES, 'not-found'),
-      },
+      responses: { 204: { description: 'Removed.' } },
+      problems: [...GROUP_CODES, 'not-found'],
     },
     handle: async (c) => {
       await c.env.ports.groups.removeMember(await groupRef(c.env), c.req.valid('param').member)

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { LAG_HISTORY } from '../../../services/groups/port/status.ts'
 import { endpoint } from '../api/endpoint.ts'
-import { jsonResponse, problems } from '../api/responses.ts'
+import { jsonResponse } from '../api/responses.ts'
 import { count, time } from '../api/schemas.ts'
 import { timeText } from '../records/timestamp.ts'
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
@@ -34,7 +34,8 @@ export const LAG_ENDPOINT = endpoint({
       'The coordinator samples active groups and keeps the samples in memory. The history is therefore shorter ' +
       'if the group was idle or the coordinator has changed. This call starts the sampling of an idle group.',
     request: { params: groupParams },
-    responses: { 200: jsonResponse('The samples.', lagSchema), ...problems(...GROUP_CODES) },
+    responses: { 200: jsonResponse('The samples.', lagSchema) },
+    problems: GROUP_CODES,
   },
   handle: async (c) => {
     const found = await c.env.ports.groups.lagSamples(await groupRef(c.env))

@@ -10,7 +10,7 @@ import {
 } from '../../../services/groups/port/status.ts'
 import { recordIdsSchema } from '../api/group-schemas.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { count } from '../api/schemas.ts'
 import { checkDistinct, parseRecordId } from '../records/group-fields.ts'
 import { GROUP_CODES, GROUP_PATH, groupParams, groupRef } from './group-ref.ts'
@@ -68,7 +68,8 @@ export const ACTION_ENDPOINTS: readonly Endpoint[] = [
         params: groupParams,
         body: { content: json(actionSchema, { action: 'retry', state: 'waiting' }), required: true },
       },
-      responses: { 200: jsonResponse('Done.', actedSchema), ...problems(...GROUP_CODES, ...INVALID_BODY) },
+      responses: { 200: jsonResponse('Done.', actedSchema) },
+      problems: [...GROUP_CODES, ...INVALID_BODY],
     },
     handle: async (c) => {
       const body = c.req.valid('json')
@@ -91,7 +92,8 @@ export const ACTION_ENDPOINTS: readonly Endpoint[] = [
         params: groupParams,
         body: { content: json(unparkSchema, { replay: ['0@17'] }), required: true },
       },
-      responses: { 200: jsonResponse('Done.', unparkedSchema), ...problems(...GROUP_CODES, ...INVALID_BODY) },
+      responses: { 200: jsonResponse('Done.', unparkedSchema) },
+      problems: [...GROUP_CODES, ...INVALID_BODY],
     },
     handle: async (c) => {
       const body = c.req.valid('json')

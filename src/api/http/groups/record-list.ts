@@ -14,7 +14,7 @@ import type { StoredRecord } from '../../../services/log/port/record.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { endpoint, type Endpoint } from '../api/endpoint.ts'
 import { decodePageToken, LIST_LIMIT, pageQuery, pageTokenAfter } from '../api/paging.ts'
-import { jsonResponse, problems } from '../api/responses.ts'
+import { jsonResponse } from '../api/responses.ts'
 import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
 import { encodeFairly } from '../follow/reader-scheduler.ts'
 import { trimmedTo } from '../follow/resolve-plan.ts'
@@ -61,8 +61,8 @@ const listResponses = {
       .extend({ total: count('The records on all pages.') })
       .openapi('UnfinishedRecordList'),
   ),
-  ...problems(...GROUP_CODES, 'invalid-cursor', 'replica-behind', 'replica-damaged'),
 }
+const LIST_CODES = [...GROUP_CODES, 'invalid-cursor', 'replica-behind', 'replica-damaged'] as const
 
 const errorListSchema = z
   .object({
@@ -98,6 +98,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
         query: pageQuery.extend({ state: recordStateSchema, error: errorSchema.optional() }),
       },
       responses: listResponses,
+      problems: LIST_CODES,
     },
     handle: (_, response, context, { query }) => list(response, context, query, requiredState(query)),
   },
@@ -112,6 +113,7 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
       description: 'Short for `records?state=parked`.',
       request: { params: groupParams, query: pageQuery },
       responses: listResponses,
+      problems: LIST_CODES,
     },
     handle: (_, response, context, { query }) => list(response, context, query, 'parked'),
   },
@@ -127,7 +129,8 @@ export const GROUP_RECORD_ENDPOINTS: readonly Endpoint[] = [
         'Counts all records in the state, and lists the 50 most frequent errors. Reasons that differ only in ids or ' +
         'numbers are one error.',
       request: { params: groupParams, query: z.object({ state: recordStateSchema }) },
-      responses: { 200: jsonResponse('The errors.', errorListSchema), ...problems(...GROUP_CODES) },
+      responses: { 200: jsonResponse('The errors.', errorListSchema) },
+      problems: GROUP_CODES,
     },
     handle: async (c) => {
       const ref = await groupRef(c.env)

@@ -3,7 +3,7 @@ import { z } from '@hono/zod-openapi'
 import type { GroupPosition } from '../../../services/groups/port/status.ts'
 import type { Topic } from '../../../base/topic.ts'
 import { endpoint } from '../api/endpoint.ts'
-import { INVALID_BODY, json, jsonResponse, problems } from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse } from '../api/responses.ts'
 import { bounded, count, partitionNumber } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
 import type { LookupContext } from '../server/context.ts'
@@ -71,10 +71,8 @@ export const SEEK_ENDPOINT = endpoint({
       headers: ifMatch,
       body: { content: json(seekSchema, { to: 'earliest', dryRun: true }), required: true },
     },
-    responses: {
-      200: jsonResponse('The old and new positions.', resultSchema, etagHeaders),
-      ...problems(...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch'),
-    },
+    responses: { 200: jsonResponse('The old and new positions.', resultSchema, etagHeaders) },
+    problems: [...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch'],
   },
   handle: async (c) => {
     const { groups } = c.env.ports

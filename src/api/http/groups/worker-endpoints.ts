@@ -13,15 +13,7 @@ import {
   topicIdSchema,
 } from '../api/group-schemas.ts'
 import { durationParameter, integerParameter } from '../api/parameters.ts'
-import {
-  INVALID_BODY,
-  json,
-  jsonResponse,
-  problems,
-  responseHeaders,
-  valueContent,
-  valueHeaderShape,
-} from '../api/responses.ts'
+import { INVALID_BODY, json, jsonResponse, valueContent, valueHeaderShape } from '../api/responses.ts'
 import { count, recordSchema } from '../api/schemas.ts'
 import { IDEMPOTENCY_KEY } from '../records/append.ts'
 import { PAGE_BYTES } from '../records/page-bounds.ts'
@@ -88,7 +80,7 @@ const lost = z
   .array(recordIdSchema)
   .describe('Records that the delivery does not hold, or whose lease could not be extended.')
 
-const lostHeaders = responseHeaders.extend({
+const lostHeaders = z.object({
   'Synod-Lost': z
     .string()
     .optional()
@@ -141,7 +133,7 @@ const settledSchema = z
   .openapi('Settled')
 
 const SETTLEMENT = { delivery: 'DELIVERY', rest: 'done' }
-const fetchProblems = problems(...GROUP_CODES, ...CREATE_CODES, 'invalid-delivery')
+const FETCH_CODES = [...GROUP_CODES, ...CREATE_CODES, 'invalid-delivery'] as const
 
 export const WORKER_ENDPOINTS: readonly Endpoint[] = [
   {
@@ -167,8 +159,8 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
           description: 'The group had no record to deliver.',
           headers: lostHeaders.extend({ 'Synod-Why': why }),
         },
-        ...fetchProblems,
       },
+      problems: FETCH_CODES,
     },
     handle: fetchNext,
   },
@@ -190,8 +182,8 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
           fetchedSchema,
           fetchHeaders,
         ),
-        ...fetchProblems,
       },
+      problems: FETCH_CODES,
     },
     handle: fetchRecords,
   },
@@ -207,10 +199,8 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
         '`done`, and in a queue `extend`, still count after the lease has expired, unless another worker has received ' +
         'the record. In an ordered group, `done` counts only up to the first record that is not done. The body is limited to 64 KiB.',
       request: { params: groupParams, body: { content: json(settlementSchema, SETTLEMENT), required: true } },
-      responses: {
-        200: jsonResponse('The outcome is stored.', settledSchema),
-        ...problems(...GROUP_CODES, ...INVALID_BODY, 'invalid-delivery'),
-      },
+      responses: { 200: jsonResponse('The outcome is stored.', settledSchema) },
+      problems: [...GROUP_CODES, ...INVALID_BODY, 'invalid-delivery'],
     },
     body: 'admin',
     handle: settleDelivery,

@@ -7,9 +7,7 @@ import {
   json,
   jsonResponse,
   PARTITION_MISSING,
-  problems,
   redirectResponse,
-  responseHeaders,
   textResponse,
 } from '../api/responses.ts'
 import { batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
@@ -55,7 +53,7 @@ const idempotencyHeaders = z.object({
   'expected-offset': integerHeader('Append only if the first record gets this offset.'),
 })
 
-const producedHeaders = responseHeaders.extend({
+const producedHeaders = z.object({
   'Synod-Leader': z.string().optional().describe('The broker that leads the partition.'),
   'Record-Slot': z
     .string()
@@ -145,8 +143,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         200: jsonResponse('An earlier attempt was already stored.', receiptSchema, replayedHeaders),
         201: jsonResponse('Stored.', receiptSchema, producedHeaders),
         307: redirectResponse,
-        ...problems(...APPEND_CODES, 'malformed-json'),
       },
+      problems: [...APPEND_CODES, 'malformed-json'],
     },
     body: 'record',
     handle: produceRecord,
@@ -172,13 +170,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
         200: jsonResponse('An earlier attempt was already stored.', batchReceiptSchema, replayedHeaders),
         201: jsonResponse('Stored.', batchReceiptSchema, producedHeaders),
         307: redirectResponse,
-        ...problems(
-          ...APPEND_CODES,
-          ...INVALID_BODY,
-
-          'partial-append',
-        ),
       },
+      problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
     },
     body: 'batch',
     handle: produceBatch,
@@ -227,13 +220,8 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: textResponse('One receipt per line, then a final line.', 'application/x-ndjson'),
         307: redirectResponse,
-        ...problems(
-          ...APPEND_CODES,
-          ...INVALID_BODY,
-
-          'partial-append',
-        ),
       },
+      problems: [...APPEND_CODES, ...INVALID_BODY, 'partial-append'],
     },
     handle: handleIngest,
   },

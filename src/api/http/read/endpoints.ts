@@ -18,10 +18,8 @@ import {
 import {
   jsonResponse,
   PARTITION_MISSING,
-  problems,
   READ_CODES,
   redirectResponse,
-  responseHeaders,
   textResponse,
   TOPIC_MISSING,
   valueContent,
@@ -47,7 +45,7 @@ const pageShape = {
   ),
 }
 
-const cacheHeaders = responseHeaders.extend({
+const cacheHeaders = z.object({
   ETag: z.string().optional().describe('Present if the response never changes.'),
   'Cache-Control': z.string().optional(),
 })
@@ -100,8 +98,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         200: jsonResponse('The page; it may be empty.', pageSchema, cacheHeaders),
         304: notModified,
         307: redirectResponse,
-        ...problems(...PARTITION_MISSING, ...READ_CODES),
       },
+      problems: [...PARTITION_MISSING, ...READ_CODES],
     },
     handle: readPage,
   },
@@ -134,8 +132,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: jsonResponse('The page; it may be empty.', topicPageSchema),
         307: redirectResponse,
-        ...problems(...TOPIC_MISSING, ...READ_CODES),
       },
+      problems: [...TOPIC_MISSING, ...READ_CODES],
     },
     handle: readTopic,
   },
@@ -160,18 +158,18 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
         307: redirectResponse,
         204: {
           description: 'The record is a tombstone: it has no value.',
-          headers: responseHeaders.extend(placeHeaderShape),
+          headers: z.object(placeHeaderShape),
         },
-        ...problems(
-          ...PARTITION_MISSING,
-          'offset-trimmed',
-          'offset-out-of-range',
-          'no-leader',
-          'no-quorum',
-          'replica-behind',
-          'replica-damaged',
-        ),
       },
+      problems: [
+        ...PARTITION_MISSING,
+        'offset-trimmed',
+        'offset-out-of-range',
+        'no-leader',
+        'no-quorum',
+        'replica-behind',
+        'replica-damaged',
+      ],
     },
     handle: readRecord,
   },
@@ -203,8 +201,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: textResponse('The records.', 'application/x-ndjson'),
         307: redirectResponse,
-        ...problems(...PARTITION_MISSING, ...READ_CODES),
       },
+      problems: [...PARTITION_MISSING, ...READ_CODES],
     },
     isStream: true,
     handle: handleStream,
@@ -248,8 +246,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: textResponse('The events.', 'text/event-stream'),
         307: redirectResponse,
-        ...problems(...PARTITION_MISSING, ...READ_CODES),
       },
+      problems: [...PARTITION_MISSING, ...READ_CODES],
     },
     isStream: true,
     handle: handleEvents,

@@ -13,7 +13,7 @@ import {
   ticket,
   topicParams,
 } from '../api/parameters.ts'
-import { PARTITION_MISSING, problems, READ_CODES, redirectResponse } from '../api/responses.ts'
+import { PARTITION_MISSING, READ_CODES, redirectResponse } from '../api/responses.ts'
 import { hintUrl, type RequestContext } from '../server/context.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 
@@ -69,16 +69,16 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         101: { description: 'The connection is upgraded to WebSocket.' },
         307: redirectResponse,
-        ...problems(
-          ...PARTITION_MISSING,
-          'upgrade-required',
-          ...READ_CODES,
-          'group-not-found',
-          'group-config-differs',
-          'too-many-groups',
-          'upgrade-unfinished',
-        ),
       },
+      problems: [
+        ...PARTITION_MISSING,
+        'upgrade-required',
+        ...READ_CODES,
+        'group-not-found',
+        'group-config-differs',
+        'too-many-groups',
+        'upgrade-unfinished',
+      ],
     },
     handle: requireUpgrade,
   },
@@ -94,10 +94,8 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
         'A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` ' +
         '(the default) or `synod.v1.bin`. A session that opens without credentials can send them in an `auth` frame.',
       request: { query: z.object({ ticket }) },
-      responses: {
-        101: { description: 'The connection is upgraded to WebSocket.' },
-        ...problems('upgrade-required', 'origin-not-allowed', 'overloaded', 'draining'),
-      },
+      responses: { 101: { description: 'The connection is upgraded to WebSocket.' } },
+      problems: ['upgrade-required'],
     },
     handle: requireUpgrade,
   },

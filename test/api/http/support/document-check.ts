@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 
+import type { Route } from '../../../../src/api/http/api/endpoint.ts'
+import { HTTP_STATUS } from '../../../../src/api/http/problem.ts'
 import { ENDPOINTS } from '../../../../src/api/http/docs/endpoints.ts'
 import { COMMON_CODES } from '../../../../src/api/http/api/responses.ts'
 import { problemSchema } from '../../../../src/api/http/api/schemas.ts'
@@ -13,7 +15,6 @@ interface SeenResponse {
 }
 
 interface DocumentedResponse {
-  readonly description: string
   readonly content?: Readonly<Record<string, { readonly schema: { parse(value: unknown): unknown } }>>
 }
 
@@ -25,33 +26,29 @@ export function checkAgainstDocument(method: string, path: string, response: See
   assert.equal(response.headers.get('x-content-type-options'), 'nosniff', where)
   assert.ok(response.headers.get('cache-control'), `${where} says what caches may do with it.`)
   if (method === 'OPTIONS' || method === 'HEAD') return
-  const responses = responsesOf(method, path)
+  const route = routeOf(method, path)
   if (response.headers.get('content-type') === 'application/problem+json')
-    return checkProblem(where, response, responses)
+    return checkProblem(where, response, route)
   if (PAGES.test(path) || path.startsWith('/console')) return
-  assert.ok(responses !== undefined, `${where} is in the document.`)
-  const documented = responses.get(String(response.status))
+  assert.ok(route !== undefined, `${where} is in the document.`)
+  const documented = route.responses[response.status] as DocumentedResponse | undefined
   assert.ok(documented !== undefined, `${where} is a documented status.`)
   checkBody(where, response, documented)
 }
 
-function responsesOf(method: string, path: string): ReadonlyMap<string, DocumentedResponse> | undefined {
-  const route = ENDPOINTS.map((endpoint) => endpoint.route).find(
+function routeOf(method: string, path: string): Route | undefined {
+  return ENDPOINTS.map((endpoint) => endpoint.route).find(
     (each) =>
       each.method === method.toLowerCase() &&
       each.hide !== true &&
       new RegExp(`^${each.path.replaceAll(/\{\w+\}/g, '[^/?]+')}(?:\\?|$)`).test(path),
   )
-  return route && new Map(Object.entries(route.responses as Record<string, DocumentedResponse>))
 }
 
-function checkProblem(
-  where: string,
-  response: SeenResponse,
-  responses: ReadonlyMap<string, DocumentedResponse> | undefined,
-): void {
+function checkProblem(where: string, response: SeenResponse, route: Route | undefined): void {
   const problem = problemSchema.parse(JSON.parse(response.text))
   assert.equal(problem.status, response.status, where)
+  if (problem.code !== 'partial-append') assert.equal(response.status, HTTP_STATUS[problem.code], where)
   assert.equal(response.headers.get('cache-control'), 'no-store', where)
   assert.equal(problem.requestId, response.headers.get('request-id'), where)
   assert.ok(problem.hint.length > 0 && problem.detail.length > 0, `${where} says what to try.`)
@@ -59,9 +56,8 @@ function checkProblem(
     !response.text.includes('.ts:') && !response.text.includes('.js:'),
     `${where} leaks no stack trace.`,
   )
-  if (responses === undefined || COMMON_CODES.includes(problem.code)) return
-  const named = [...responses.values()].some(({ description }) => description.includes(`\`${problem.code}\``))
-  assert.ok(named, `${where} documents ${problem.code}.`)
+  if (route === undefined || COMMON_CODES.includes(problem.code)) return
+  assert.ok(route.problems?.includes(problem.code), `${where} documents ${problem.code}.`)
 }
 
 function checkBody(where: string, response: SeenResponse, documented: DocumentedResponse): void {
