@@ -1,11 +1,11 @@
 import type { GroupAdmin } from '../replication/routing/group-admin.ts'
 import type { BrokerId } from '../base/ids.ts'
 import { LeaderBalancer } from '../services/metadata/placement/leader-balancer.ts'
-import type { Leaderships } from '../services/insight/leaderships.ts'
+import type { Leaderships } from '../services/metadata/placement/leadership-reports.ts'
 import type { MetadataGroup } from '../services/metadata/machine/metadata-group.ts'
 import { OperationReconciler } from '../services/metadata/operations/operation-reconciler.ts'
 import { leaderState, type Inspector } from '../replication/routing/inspect.ts'
-import type { Engine } from './engine.ts'
+import type { Engine } from '../replication/node.ts'
 
 const REPORT_TIMEOUT_MS = 2_000
 const COMMAND_TIMEOUT_MS = 5_000

@@ -3,7 +3,7 @@ import { recordsKind } from '../services/log/partition.ts'
 import { TailCache } from '../services/log/tail-cache.ts'
 import { unknownFeature } from '../base/feature-level.ts'
 import { AUDIT_TOPIC, isInternalTopic, type Topic } from '../base/topic.ts'
-import type { Engine } from './engine.ts'
+import type { Engine } from '../replication/node.ts'
 
 /** List each further state machine here (CONTRIBUTING.md#adding-a-state-machine). */
 export const INTERNAL_TOPICS: InternalTopic[] = []

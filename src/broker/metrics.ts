@@ -8,7 +8,7 @@ import type { BrokerId } from '../base/ids.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import { takeCensus, type PartitionCensus } from './monitors/partition-census.ts'
 import type { Composition } from './composition.ts'
-import type { Engine } from './engine.ts'
+import type { Engine } from '../replication/node.ts'
 
 export function describeMetrics(
   metrics: Metrics,

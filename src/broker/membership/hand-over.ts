@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../base/ids.ts'
 import { SynodError } from '../../base/errors.ts'
 import { Partition } from '../../services/log/partition.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 
 /** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */
 const CONCURRENT_MAX = 64

@@ -6,7 +6,7 @@ import { IncompatibleVersionError } from '../../base/feature-level.ts'
 import type { BrokerInfo } from '../../base/topic.ts'
 import { VERSION } from '../../base/version.ts'
 import type { ControlPlane } from '../control-plane.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
 import { ownAddress } from './peer-addresses.ts'
 

@@ -2,7 +2,7 @@ import { PauseDetector } from '../../base/time/pause-detector.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { ConditionName } from '../../base/observability/health.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import { takeCensus } from './partition-census.ts'
 
 const INTERVAL_MS = 1_000

@@ -6,7 +6,7 @@ import { sharedRun } from '../../base/time/shared-run.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import type { BrokerHealth, FailedProbe, HealthReport } from '../../base/observability/health.ts'
 import { brokerId, CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import { fingerprintOf } from '../secrets/broker-secrets.ts'
 
 /** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */

@@ -1,7 +1,7 @@
 import { ClockMonitor } from './clock-monitor.ts'
 import { DamageMonitor } from './damage-monitor.ts'
 import { DiskMonitor } from './disk-monitor.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import { FullDisk } from './full-disk.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { SeedMonitor, type SeedParts } from './seed-monitor.ts'

@@ -1,7 +1,7 @@
 import type { GroupId } from '../../base/ids.ts'
 import { inSyncNeeded, majority } from '../../base/majority.ts'
 import { replicationFactorOf } from '../../base/topic.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 
 /** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */
 export interface PartitionCensus {

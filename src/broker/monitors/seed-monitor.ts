@@ -3,7 +3,7 @@ import type { Clock } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Hello, PeerAddress } from '../../replication/transport/transport.ts'
 import type { BrokerId } from '../../base/ids.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 
 const INTERVAL_MS = 1_000
 

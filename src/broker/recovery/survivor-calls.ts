@@ -4,7 +4,7 @@ import type { Hosting } from '../../replication/hosting/hosting.ts'
 import { json } from '../../replication/routing/call.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../base/ids.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000

@@ -9,7 +9,7 @@ import { PeerLost, PeerUnreachable } from '../../replication/transport/transport
 import type { GroupPosition } from '../../services/groups/port/status.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
 import type { Recovery, RecoveryRequest } from '../../services/metadata/port/operation.ts'
-import type { Engine } from '../engine.ts'
+import type { Engine } from '../../replication/node.ts'
 import { planRecovery, type Copy, type RecoveryPlan, type Rescue } from './recovery-plan.ts'
 import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
 import { GROUPS_MAX, inParts, SurvivorCalls } from './survivor-calls.ts'

@@ -7,7 +7,7 @@ import type { BrokerInfo } from '../../base/topic.ts'
 import type { Heartbeats } from '../../replication/hosting/heartbeats.ts'
 import type { Registry } from '../../replication/hosting/registry.ts'
 import type { Router } from '../../replication/routing/router.ts'
-import type { Leaderships } from './leaderships.ts'
+import type { Leaderships } from '../metadata/placement/leadership-reports.ts'
 import type { MetadataGroup } from '../metadata/machine/metadata-group.ts'
 
 /** The cached result of a scan of all partitions. */

@@ -1,4 +1,4 @@
-import { VoteEligibility } from '../../../../src/broker/membership/vote-eligibility.ts'
+import { VoteEligibility } from '../../../../src/replication/hosting/vote-eligibility.ts'
 import { DamageMonitor } from '../../../../src/broker/monitors/damage-monitor.ts'
 import { CallTable } from '../../../../src/replication/routing/call-table.ts'
 import { JournaledStore } from '../../../../src/replication/storage/journaled-store.ts'

@@ -6,9 +6,9 @@ import { FENCED, GIVEN_UP } from '../../consensus/detector/seen-stores.ts'
 import { hasShrunk, withStart, type NotedStarts } from '../../consensus/detector/starts.ts'
 import type { StorageLossDetector } from '../../consensus/detector/storage-loss-detector.ts'
 import type { Conditions } from '../../base/observability/conditions.ts'
-import type { Heartbeats } from '../../replication/hosting/heartbeats.ts'
-import type { LogStore } from '../../replication/storage/log-store.ts'
-import { DamagedStoreError } from '../../replication/storage/storage-errors.ts'
+import type { Heartbeats } from './heartbeats.ts'
+import type { LogStore } from '../storage/log-store.ts'
+import { DamagedStoreError } from '../storage/storage-errors.ts'
 
 /** How often observations of peers' stores are saved. They are not promises, so they may be saved late. */
 const SAVE_EVERY_MS = 10_000

@@ -1,12 +1,12 @@
-import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
-import { json, type Call } from '../../replication/routing/call.ts'
-import type { Clock } from '../../base/time/clock.ts'
-import { CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
-import type { Heartbeats } from '../../replication/hosting/heartbeats.ts'
-import type { Registry } from '../../replication/hosting/registry.ts'
-import type { Router } from '../../replication/routing/router.ts'
-import type { LeadershipReport, NonPreferredLeader } from '../metadata/placement/leader-moves.ts'
-import type { Metadata } from '../metadata/machine/metadata.ts'
+import type { AnyReplica } from '../../../replication/hosting/group-kind.ts'
+import { json, type Call } from '../../../replication/routing/call.ts'
+import type { Clock } from '../../../base/time/clock.ts'
+import { CONTROLLER_GROUP, type BrokerId } from '../../../base/ids.ts'
+import type { Heartbeats } from '../../../replication/hosting/heartbeats.ts'
+import type { Registry } from '../../../replication/hosting/registry.ts'
+import type { Router } from '../../../replication/routing/router.ts'
+import type { LeadershipReport, NonPreferredLeader } from './leader-moves.ts'
+import type { Metadata } from '../machine/metadata.ts'
 
 /** Limits the size of a report. The controller moves at most ten leaders per second anyway. */
 const TRANSFERABLE_MAX = 20
