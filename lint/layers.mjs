@@ -40,7 +40,7 @@ export const ONLY = {
     ...inside('src/replication/replica', 'state-machine.ts deadline-heap.ts'),
   ],
   'src/api': PORTS,
-  'src/cli': [...PORTS, ...inside('src/broker', 'index.ts config'), CLIENT],
+  'src/cli': [...PORTS, ...inside('src/broker', 'broker.ts config'), CLIENT],
   console: [...PORTS, 'src/consensus', SERVED, CLIENT],
   // It runs in the build, and shows each error as a broker would send it.
   'console/docs/render': ['console', SERVED, 'src/api/http/problem.ts'],

@@ -7,14 +7,17 @@ import { httpUrl } from '../base/http-url.ts'
 import type { BrokerId } from '../base/ids.ts'
 import { isLoopback } from '../base/loopback.ts'
 import { Composition } from './composition.ts'
-import { describeAccessMetrics, describeHealthMetrics, describeMetrics } from './metrics.ts'
+import {
+  describeAccessMetrics,
+  describeHealthMetrics,
+  describeMetrics,
+  describeSecretMetrics,
+} from './metrics.ts'
 import { buildTransport, bootstrapCalls, warnOfPlaintext } from './network.ts'
 import { connectionsWithin, openFilesMax, connectionsInMemory } from './open-files.ts'
-import { findWorkingCluster } from './recovery/working-cluster.ts'
+import { findWorkingCluster, openBrokerStore } from './open-store.ts'
 import { BrokerSecrets, type SecretChange } from './secrets/broker-secrets.ts'
-import { describeSecretMetrics } from './secrets/metrics.ts'
 import type { BrokerConfig } from './config/config.ts'
-import { describeGroupMetrics } from '../services/groups/metrics.ts'
 import { READER_SCHEDULER } from '../api/http/follow/reader-scheduler.ts'
 import { Gateway } from '../api/http/gateway.ts'
 import type { Pool } from '../base/pools/pool.ts'
@@ -26,16 +29,17 @@ import { countStages, type Stages } from '../base/observability/stages.ts'
 import { SynodError } from '../base/errors.ts'
 import { sleep, SYSTEM_CLOCK } from '../base/time/clock.ts'
 import type { DamageReport } from '../replication/storage/log-store.ts'
-import { monitorController } from './monitors/controller-monitor.ts'
+import { isCallFailure } from '../replication/routing/call-table.ts'
 import { monitorPools } from './monitors/pool-monitor.ts'
-import type { Ticker } from '../base/time/ticker.ts'
-import { openBrokerStore } from './open-store.ts'
+import { Ticker } from '../base/time/ticker.ts'
 import { readText } from '../replication/storage/folder.ts'
 import { parseIdentity } from '../replication/storage/identity.ts'
 import { DamagedStoreError, DataFolderError } from '../replication/storage/storage-errors.ts'
 import type { LevelLogStore } from '../replication/storage/leveldb/level-log-store.ts'
 import type { Recovery, RecoveryRequest } from '../services/metadata/port/operation.ts'
 import { VERSION } from '../base/version.ts'
+
+const ASK_CONTROLLER_MS = 1_000
 
 /** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
@@ -182,6 +186,7 @@ class Broker implements RunningBroker {
       newId: randomUUID,
       logger,
       auditLogger,
+      metrics,
       stages,
       publicUrl: () => this.publicUrl,
       onRemoved: () => {
@@ -195,10 +200,10 @@ class Broker implements RunningBroker {
         this.#markDone(error)
       },
     })
-    const { engine, damage } = this.#composition
+    const { node, monitors } = this.#composition
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
-    storeEvents.on('damage', (report) => damage.onDamage(report))
+    storeEvents.on('damage', (report) => monitors.damage.onDamage(report))
     secrets.on('change', (change) => this.#secretsChanged(change))
     this.#gateway = this.#buildGateway(dev)
     this.#management = new ManagementServer({
@@ -207,31 +212,28 @@ class Broker implements RunningBroker {
       log: logger,
     })
     this.#monitors = [
-      monitorPools(() => this.#pools(transport), { ...engine, metrics }),
+      monitorPools(() => this.#pools(transport), { ...node, metrics }),
       monitorController(this.#composition),
     ]
     this.#describeMetrics(transport)
   }
 
   #describeMetrics(transport: ReturnType<typeof buildTransport>): void {
-    const [metrics, { engine, disk }] = [this.#metrics, this.#composition]
+    const [metrics, { node, monitors, audit }] = [this.#metrics, this.#composition]
     describeSecretMetrics(metrics, this.#secrets)
-    describeMetrics(metrics, { engine, transport, disk })
+    describeMetrics(metrics, { node, transport, disk: monitors.disk })
     describeHealthMetrics(metrics, this.#composition)
-    describeAccessMetrics(metrics, this.#composition, this.#gateway.usage)
-    describeGroupMetrics(metrics, () => this.#composition.control?.services.groups.coordinators.all() ?? [])
+    describeAccessMetrics(metrics, audit, this.#gateway.usage)
   }
 
   #pools(transport: { readonly pools: readonly Pool[] }): readonly Pool[] {
-    const { engine } = this.#composition
+    const { node, services } = this.#composition
     return [
       ...this.#gateway.pools,
       ...transport.pools,
-      ...engine.router.calls.shares.pools,
-      engine.readAhead.loads.places,
+      ...node.router.calls.shares.pools,
       this.#management.connections,
-      ...(this.#composition.control?.services.access.pools ?? []),
-      ...(this.#composition.control?.services.groups.pools() ?? []),
+      ...services.running.flatMap((service) => service.pools?.() ?? []),
     ]
   }
 
@@ -240,7 +242,7 @@ class Broker implements RunningBroker {
   }
 
   get internalPort(): number {
-    return this.#composition.engine.transport.port
+    return this.#composition.node.transport.port
   }
 
   get publicUrl(): string {
@@ -309,9 +311,9 @@ class Broker implements RunningBroker {
   }
 
   #secretsChanged(change: SecretChange): void {
-    const { engine, control } = this.#composition
-    engine.audit.recordLogged(change)
-    if (change.event === 'cluster-secrets-changed') control?.services.access.changed({ hasNewSecrets: true })
+    const { audit, services } = this.#composition
+    audit.recordLogged(change)
+    if (change.event === 'cluster-secrets-changed') services.provided?.access.changed({ hasNewSecrets: true })
   }
 
   #buildGateway(dev: DevSupervisor | undefined): Gateway {
@@ -344,10 +346,25 @@ class Broker implements RunningBroker {
       version: VERSION,
       metrics: () => this.#metrics.render(),
       stages: this.#stages,
-      traffic: this.#composition.engine.traffic,
+      traffic: this.#composition.node.traffic,
       log: this.#logger,
     })
   }
+}
+
+/**
+ * A broker that does not vote on the metadata takes no part in its elections. It learns who the controller is, and that there
+ * is none, only from its calls. So it calls regularly, or its status and its alerts would be wrong while it is idle.
+ */
+function monitorController({ services }: Composition): Ticker {
+  return new Ticker(SYSTEM_CLOCK, ASK_CONTROLLER_MS, async () => {
+    const { provided } = services
+    if (provided === undefined || provided.metadataGroup.replica.paxos.isVoter) return
+    await provided.controller.catchUp().catch((error: unknown) => {
+      // The router now knows no controller, which the health monitor reports.
+      if (!isCallFailure(error)) throw error
+    })
+  })
 }
 
 function asError(error: unknown): Error {

@@ -1,30 +1,46 @@
-import { Hosting } from '../replication/hosting/hosting.ts'
-import { sleep } from '../base/time/clock.ts'
-import type { BrokerId, GroupId } from '../base/ids.ts'
-import type { Metadata } from '../services/metadata/machine/metadata.ts'
-import { SynodError } from '../base/errors.ts'
 import type { Ports } from '../api/service/ports.ts'
+import type { ClusterSecrets } from '../base/cluster-secrets.ts'
+import { SynodError } from '../base/errors.ts'
+import type { BrokerId, GroupId } from '../base/ids.ts'
+import type { HealthReport } from '../base/observability/health.ts'
+import type { Logger } from '../base/observability/logger.ts'
+import type { Metrics } from '../base/observability/metrics.ts'
+import type { Health } from '../base/status.ts'
+import { sleep } from '../base/time/clock.ts'
 import type { Message } from '../consensus/paxos/messages.ts'
+import { buildNode, type Node, type NodeEnvironment } from '../replication/node.ts'
 import { DamagedStoreError } from '../replication/storage/storage-errors.ts'
 import type { TransportHandlers } from '../replication/transport/transport.ts'
-import type { Health } from '../base/status.ts'
+import { AuditLog } from '../services/access/audit/audit-log.ts'
+import type { Cluster } from '../services/insight/port/cluster.ts'
+import type { LoadPace } from '../services/log/read-ahead.ts'
+import { Metadata } from '../services/metadata/machine/metadata.ts'
+import type { BrokerConfig } from './config/config.ts'
 import { ControlPlane } from './control-plane.ts'
-import { groupKinds } from './group-kinds.ts'
-import type { DamageMonitor } from './monitors/damage-monitor.ts'
-import type { DiskMonitor } from './monitors/disk-monitor.ts'
-import { buildEngine, type Engine, type Environment } from '../replication/node.ts'
 import { handOverAll } from './membership/hand-over.ts'
-import { isGivenUp, peerAddresses } from './recovery/roll-call.ts'
-import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
-import { gatewayPorts, startupPhase } from './gateway-ports.ts'
 import { writeObstacle } from './membership/missing-quorum.ts'
-import { Registration } from './membership/registration.ts'
-import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
+import { DuplicateIdDetector, Registration } from './membership/registration.ts'
 import { HealthReports } from './monitors/health-reports.ts'
-import { buildMonitors, type Monitors } from './monitors/monitors.ts'
+import { ClockMonitor } from './monitors/clock-monitor.ts'
+import { DamageMonitor } from './monitors/damage-monitor.ts'
+import { DiskMonitor, FullDisk } from './monitors/disk-monitor.ts'
+import { HealthMonitor } from './monitors/health-monitor.ts'
+import { SeedMonitor, type SeedParts } from './monitors/seed-monitor.ts'
+import { heldMetadata, isGivenUp, peerAddresses } from './recovery/roll-call.ts'
+import { ServiceSet } from './services.ts'
 
-export interface CompositionOptions extends Environment {
+export interface CompositionOptions extends NodeEnvironment {
+  readonly config: BrokerConfig
+  readonly secrets: ClusterSecrets
+  /** Only a real network has TLS. */
+  readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
+  /** Only a real event loop is shared with clients. */
+  readonly paceLoads?: LoadPace
+  /** For audit events, which `logLevel` must not hide. Default: `logger`. */
+  readonly auditLogger?: Logger
+  /** The services add theirs when they start. */
+  readonly metrics?: Metrics
   /** The requests with which seeds bootstrap a cluster. */
   readonly bootstrapCalls: Pick<MembershipOptions, 'askHello' | 'sendBootstrap'>
   /** Where clients reach this broker. It is known only once the gateway listens. */
@@ -42,17 +58,16 @@ const TYPED_WAIT_MS = 1_000
 
 /**
  * The life cycle of a broker without its gateway: `listen`, `join`, then `leave` or `fail`, then `stop`. The same code
- * runs in a real process (src/broker/broker.ts) and in the simulator; only the `Environment` differs.
+ * runs in a real process (src/broker/broker.ts) and in the simulator; only the options differ.
  */
 export class Composition {
-  readonly engine: Engine
-  readonly hosting: Hosting
+  readonly node: Node<Metadata>
+  readonly audit: AuditLog
   readonly membership: Membership
-  readonly disk: DiskMonitor
-  readonly damage: DamageMonitor
-  readonly #monitors: Monitors
-  readonly #duplicateId = new DuplicateIdDetector()
+  readonly monitors: ReturnType<typeof buildMonitors>
+  readonly services: ServiceSet
   readonly ports: Ports
+  readonly #duplicateId = new DuplicateIdDetector()
   readonly #options: CompositionOptions
   #control: ControlPlane | undefined
   #registration: Registration | undefined
@@ -65,8 +80,10 @@ export class Composition {
     this.#options = options
     const { config, store, logger } = options
     const warn = (sentence: string) => logger.warn({}, sentence)
-    this.engine = buildEngine(options, (error) => this.fail(error))
-    this.hosting = new Hosting({ ...this.engine, kindOf: groupKinds(this.engine) })
+    const metadata = new Metadata(config.overrides?.levels)
+    const node = (this.node = buildNode(options, metadata, (error) => this.fail(error)))
+    const { auditLogger = logger } = options
+    const audit = (this.audit = new AuditLog({ ...node, auditLogger, broker: config.brokerId }))
     this.membership = new Membership({
       config,
       store,
@@ -77,24 +94,51 @@ export class Composition {
       isStopped: () => this.#isStopped,
       pause: (delayMs) => sleep(options.clock, delayMs),
     })
-    this.#monitors = buildMonitors(this.engine, {
-      seeds: this.membership.seedAddresses,
-      askHello: options.bootstrapCalls.askHello,
-      warn,
-    })
-    this.disk = this.#monitors.disk
-    this.damage = this.#monitors.damage
-    const reports = new HealthReports(this.engine, () => this.#whyNotReady())
-    this.ports = gatewayPorts({
-      self: config.brokerId,
-      audit: this.engine.audit,
-      traffic: this.engine.traffic,
-      reports,
-      clusterId: () => store.identity.clusterId,
-      services: () => this.#control?.services,
+    const { askHello } = options.bootstrapCalls
+    this.monitors = buildMonitors(node, config, { seeds: this.membership.seedAddresses, askHello, warn })
+    const { disk, fullDisk, seeds } = this.monitors
+    const requireWritable = () => seeds.requireWritable()
+    const given = { ...options, audit, disk, fullDisk, askHello, requireWritable }
+    this.services = new ServiceSet(node, given, { audit, cluster: this.#clusterPort() }, () =>
+      this.#starting(),
+    )
+    this.ports = this.services.ports
+  }
+
+  /** The gateway listens before the broker belongs to a cluster, so that it can respond to probes. */
+  #clusterPort(): Cluster {
+    const { config, store } = this.#options
+    const reports = new HealthReports({ ...this.#options, ...this.node }, () => this.#whyNotReady())
+    const refuse = () => Promise.reject(this.#starting())
+    return {
+      broker: config.brokerId,
+      get clusterId() {
+        return store.identity.clusterId
+      },
       health: () => this.#health(),
-      conflict: () => this.#monitors.seeds.conflict,
+      gatherHealth: () => (this.#control === undefined ? refuse() : reports.gather()),
+      name: () => undefined,
+      controller: () => undefined,
+      featureLevel: () => undefined,
+      brokers: () => [],
+      describe: refuse,
+      checkStop: refuse,
+      watch: () => ({ [Symbol.asyncIterator]: () => ({ next: refuse }) }),
+    }
+  }
+
+  #starting(): SynodError {
+    return new SynodError('no-leader', `This broker is starting: it ${this.#startupPhase}.`, {
+      hint: 'Wait until /readyz answers 200; all founding brokers must be up when a cluster is made.',
+      retryAfterMs: 1_000,
     })
+  }
+
+  /** Completes the sentence 'The broker …'. */
+  get #startupPhase(): string {
+    return this.node.store.identity.clusterId === ''
+      ? 'is not part of a cluster yet'
+      : 'still reads its data folder'
   }
 
   /** Undefined until the broker belongs to a cluster. */
@@ -112,8 +156,8 @@ export class Composition {
 
   /** Opens the listener for other brokers. */
   async listen(): Promise<void> {
-    await this.engine.voteEligibility.recallGivenUp()
-    await this.engine.transport.start(this.#handlers())
+    await this.node.voteEligibility.recallGivenUp()
+    await this.node.transport.start(this.#handlers())
   }
 
   /** Recovers the store, joins the cluster, starts the replicas and registers. A rejection is fatal. */
@@ -124,7 +168,7 @@ export class Composition {
       // The next start sets a fenced store aside, and rebuilds the data from the peers.
       const hasPeers = this.membership.seedAddresses.size > 0
       if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
-      await this.engine.voteEligibility.fence(error.message)
+      await this.node.voteEligibility.fence(error.message)
       throw new DamagedStoreError(
         `${error.message} Start the broker again to rebuild its damaged store from the other brokers.`,
       )
@@ -132,12 +176,12 @@ export class Composition {
   }
 
   async #join(): Promise<void> {
-    const { heartbeats, voteEligibility, consistencyChecks, time } = this.engine
-    const { store, publicUrl, onRemoved } = this.#options
-    const { engine, hosting } = this
-    await this.disk.start()
+    const { node, audit, monitors, services } = this
+    const { hosting, heartbeats, voteEligibility, consistencyChecks, time } = node
+    const { config, store, metrics, publicUrl, onRemoved } = this.#options
+    await monitors.disk.start()
     const recovered = await store.recover()
-    this.damage.recovered(recovered)
+    monitors.damage.recovered(recovered)
     for (const group of recovered) time.own.noteStoredDate(group.applied.lastAppendedAtMs)
     const start = await this.membership.join(recovered)
     if (start === undefined || this.#isStopped) return
@@ -151,31 +195,27 @@ export class Composition {
     const { askHello } = this.#options.bootstrapCalls
     // Lost brokers that return together would be a majority of their old groups, so they must ask before they vote.
     if (recovered.some(({ group }) => group === start.group)) {
-      const peers = peerAddresses((held ??= heldMetadata(start)), engine.config)
-      if (await isGivenUp(engine.self.store, peers, askHello)) return voteEligibility.onGivenUp()
+      const peers = peerAddresses((held ??= heldMetadata(start)), config)
+      if (await isGivenUp(node.self.store, peers, askHello)) return voteEligibility.onGivenUp()
     }
-    const { seeds } = this.#monitors
     // A sole voter needs no other broker to accept writes, so it checks its seeds first.
-    if (start.recovered.state.configuration.voters.length === 1) await seeds.check()
+    if (start.recovered.state.configuration.voters.length === 1) await monitors.seeds.check()
     if (this.#isStopped) return
     const { addresses } = this.membership
-    const control = new ControlPlane(start, {
-      engine,
-      hosting,
-      monitors: this.#monitors,
-      addresses,
-      askHello,
-      onRemoved,
-    })
+    const control = new ControlPlane(start, { node, config, audit, addresses, onRemoved })
+    const { controller } = services.start(control.group)
+    if (metrics !== undefined) for (const service of services.running) service.describeMetrics?.(metrics)
     this.#control = control
     control.open()
     heartbeats.start()
     consistencyChecks.start()
-    seeds.start()
+    monitors.seeds.start()
     this.membership.spread()
     this.#registration = new Registration({
-      ...engine,
-      control,
+      ...node,
+      config,
+      group: control.group,
+      controller,
       publicUrl,
       onRemoved: () => this.#removedBefore(),
       isStopped: () => this.#isStopped,
@@ -183,67 +223,64 @@ export class Composition {
     await this.#registration.register()
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
-    control.services.access.caughtUp()
-    control.services.events.caughtUp()
-    engine.audit.start(control.services.auditTopic)
-    this.damage.start()
-    this.#monitors.clock.start()
-    this.#monitors.health.start()
+    services.ready()
+    monitors.damage.start()
+    monitors.clock.start()
+    monitors.health.start()
     hosting.reconcileOrphans()
   }
 
   /** The disk's writer has finished a batch. */
   writerIdle(): void {
-    this.engine.loop.writerIdle()
+    this.node.loop.writerIdle()
   }
 
   /** Stops the broker after an error that makes it unsafe to acknowledge anything. */
   fail(error: unknown): void {
     if (this.#isStopped) return
     this.halt()
-    void this.engine.transport.stop()
+    void this.node.transport.stop()
     this.#options.onFatal(error)
   }
 
   /** Stops all background work at once, without notifying the peers. */
   halt(): void {
     this.#isStopped = true
-    this.engine.loop.stop()
-    this.engine.heartbeats.stop()
-    this.engine.voteEligibility.halt()
-    this.engine.consistencyChecks.stop()
-    this.engine.audit.stop()
+    this.node.loop.stop()
+    this.node.heartbeats.stop()
+    this.node.voteEligibility.halt()
+    this.node.consistencyChecks.stop()
+    this.audit.stop()
     this.#registration?.stop()
-    this.#control?.services.groups.stop()
-    this.#control?.services.events.stop()
-    for (const monitor of Object.values(this.#monitors)) monitor.stop()
+    this.services.stop()
+    for (const monitor of Object.values(this.monitors)) monitor.stop()
   }
 
   /** Finishes the accepted appends, transfers all leaderships, and keeps serving requests until the new leaders are in place. */
   async leave(): Promise<void> {
-    const { heartbeats, registry } = this.engine
+    const { heartbeats, registry } = this.node
     if (this.#control !== undefined && !this.#isStopped) {
       this.#isDraining = true
-      this.#monitors.health.stop()
+      this.monitors.health.stop()
       // The last broker of a cluster can append only as long as it leads.
-      await this.engine.audit.flush()
+      await this.audit.flush()
       heartbeats.drain()
-      await handOverAll(this.engine, { isStopping: true })
+      await handOverAll(this.node, { isStopping: true })
       registry.resignAll()
-      await sleep(this.engine.clock, DRAIN_MS)
+      await sleep(this.node.clock, DRAIN_MS)
     }
     this.#isStopped = true
-    for (const monitor of Object.values(this.#monitors)) monitor.stop()
+    for (const monitor of Object.values(this.monitors)) monitor.stop()
   }
 
   /** Rejects all pending calls and closes the store. Call it after the gateway has closed. */
   async stop(): Promise<void> {
-    const { transport, voteEligibility, audit } = this.engine
-    await audit.flush()
+    const { transport, voteEligibility, hosting } = this.node
+    await this.audit.flush()
     this.halt()
     this.#control?.stop(new SynodError('draining', 'The broker is shutting down.', { retryAfterMs: 500 }))
     await transport.stop({ isGraceful: true })
-    await this.hosting.settled()
+    await hosting.settled()
     await voteEligibility.stop()
     await this.#options.store.close()
   }
@@ -270,30 +307,30 @@ export class Composition {
       started: isStarted,
       reason,
       writeObstacle: reason ?? this.#writeObstacle(),
-      clockWarning: this.#monitors.clock.warning,
+      clockWarning: this.monitors.clock.warning,
     }
   }
 
   /** Only for a broker that is ready. */
   #writeObstacle(): string | undefined {
-    const { self, heartbeats } = this.engine
+    const { self, heartbeats } = this.node
     const { configuration } = this.#control!.group.replica.paxos
     return writeObstacle({ self: self.broker, configuration, view: heartbeats.view })
   }
 
   #whyNotReady(): string | undefined {
     if (this.#isStopped || this.#isDraining) return 'The broker is shutting down.'
-    const reason = this.engine.voteEligibility.reason ?? this.#monitors.seeds.conflict
+    const reason = this.node.voteEligibility.reason ?? this.monitors.seeds.conflict
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting
-    const phase = `The broker ${startupPhase(this.#options.store.identity.clusterId)}.`
+    const phase = `The broker ${this.#startupPhase}.`
     const { obstacle } = this.membership
     return obstacle === undefined ? phase : `${phase} ${obstacle}`
   }
 
   #handlers(): TransportHandlers {
-    const { registry, heartbeats, consistencyChecks } = this.engine
+    const { registry, heartbeats, consistencyChecks } = this.node
     return {
       onMessage: (from, group, message) => {
         if (!heartbeats.mayBeGivenUp(from)) registry.receive(from, group, message)
@@ -312,7 +349,7 @@ export class Composition {
       onRequest: async (_from, request, running) => {
         if (this.#control === undefined)
           throw new SynodError('no-leader', 'The broker is starting.', { retryAfterMs: 500 })
-        return this.engine.router.calls.serve(request, running.deadlineMs, running)
+        return this.node.router.calls.serve(request, running.deadlineMs, running)
       },
       onTypedMessage: (from, group, message) => this.#typed(from, group, message),
       onHello: () => ({
@@ -325,10 +362,28 @@ export class Composition {
   }
 
   async #typed(from: BrokerId, group: GroupId, message: Message): Promise<readonly Message[]> {
-    const replica = this.engine.registry.replica(group)
+    const replica = this.node.registry.replica(group)
     if (replica !== undefined) return replica.exchange(from, message, TYPED_WAIT_MS)
     throw new SynodError('not-found', `This broker holds no replica of group ${group}.`, {
       hint: "Group 0 is the controller's; each partition has a group of its own on the brokers that hold it.",
     })
   }
+}
+
+/** The periodic checks of a broker's environment. Each owns a `Ticker`, and declares the parts that it uses. */
+function buildMonitors(
+  node: Node<Metadata>,
+  config: BrokerConfig,
+  more: Pick<SeedParts, 'seeds' | 'askHello'> & { warn(message: string): void },
+) {
+  const parts = { ...node, ...more }
+  const fullDisk = new FullDisk(parts)
+  return {
+    disk: new DiskMonitor({ ...parts, fullDisk }),
+    fullDisk,
+    damage: new DamageMonitor({ ...parts, scrubIntervalMs: config.scrubIntervalHours * 3_600_000 }),
+    clock: new ClockMonitor(parts),
+    health: new HealthMonitor(node),
+    seeds: new SeedMonitor(parts),
+  } as const
 }

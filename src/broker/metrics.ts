@@ -1,25 +1,27 @@
 import { ERROR_CODES } from '../base/error-codes.ts'
 import type { UsageTable } from '../services/access/limits/usage.ts'
-import { describeIssuerMetrics } from '../services/access/jwt/metrics.ts'
+import type { Metadata } from '../services/metadata/machine/metadata.ts'
+import type { AuditLog } from '../services/access/audit/audit-log.ts'
 import type { Metrics, Sample } from '../base/observability/metrics.ts'
 import type { HttpTransport } from '../replication/transport/http-transport.ts'
 import { CONDITION_NAMES } from '../base/observability/health.ts'
 import type { BrokerId } from '../base/ids.ts'
 import type { DiskMonitor } from './monitors/disk-monitor.ts'
-import { takeCensus, type PartitionCensus } from './monitors/partition-census.ts'
+import { takeCensus, type PartitionCensus } from './monitors/health-monitor.ts'
 import type { Composition } from './composition.ts'
-import type { Engine } from '../replication/node.ts'
+import type { Node } from '../replication/node.ts'
+import { fingerprintOf, type BrokerSecrets } from './secrets/broker-secrets.ts'
 
 export function describeMetrics(
   metrics: Metrics,
-  parts: { readonly engine: Engine; readonly transport: HttpTransport; readonly disk: DiskMonitor },
+  parts: { readonly node: Node<Metadata>; readonly transport: HttpTransport; readonly disk: DiskMonitor },
 ): void {
-  const { engine, transport, disk } = parts
-  const { registry, store } = engine
-  const { queued } = engine.host
+  const { node, transport, disk } = parts
+  const { registry, store } = node
+  const { queued } = node.host
   const { gauge, counter } = metrics
   const usage = () => store.usage()
-  const checks = engine.consistencyChecks
+  const checks = node.consistencyChecks
   gauge('replicas', 'Partition replicas on this broker.', () => registry.replicaCount)
   gauge('leaders', 'Partitions that this broker leads.', () => registry.leaderCount)
   counter('consistency_checks_total', 'Consistency check messages sent to peers.', () => checks.sentCount)
@@ -42,15 +44,15 @@ export function describeMetrics(
   gauge(
     'clock_correction_seconds',
     'Correction added to the local clock to match the majority of brokers. Normally 0.',
-    () => engine.time.correctionMs / 1000,
+    () => node.time.correctionMs / 1000,
   )
   gauge('disk_free_bytes', 'Free space on the disk of the data folder.', () => disk.freeBytes ?? 0)
   gauge('disk_size_bytes', 'The size of that disk.', () => disk.sizeBytes ?? 0)
-  engine.traffic.describe(metrics, {
+  node.traffic.describe(metrics, {
     errorCodes: ERROR_CODES,
-    hasTopic: (name) => engine.metadata.topic(name) !== undefined,
+    hasTopic: (name) => node.metadata.topic(name) !== undefined,
   })
-  describeHeartbeats(metrics, engine)
+  describeHeartbeats(metrics, node)
   const { lanes } = transport.counters()
   for (const lane of Object.keys(lanes) as (keyof typeof lanes)[]) {
     const counts = () => transport.counters().lanes[lane]
@@ -61,8 +63,8 @@ export function describeMetrics(
 }
 
 /** Unlike the conditions, the gauges show the state of the moment, and are right while the broker waits for a controller. */
-export function describeHealthMetrics({ gauge, labelled }: Metrics, { engine, ports }: Composition): void {
-  const { conditions, heartbeats, metadata, self } = engine
+export function describeHealthMetrics({ gauge, labelled }: Metrics, { node, ports }: Composition): void {
+  const { conditions, heartbeats, metadata, self } = node
   const peers = () => metadata.brokers().filter(({ id }) => id !== self.broker)
   gauge('ready', '1 if /readyz passes.', () => Number(ports.cluster.health().ready))
   gauge('controller_known', '1 if this broker reaches a controller.', () =>
@@ -83,7 +85,7 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { engine, po
   let shared: PartitionCensus | undefined
   const census = () => {
     if (shared === undefined) queueMicrotask(() => (shared = undefined))
-    return (shared ??= takeCensus(engine))
+    return (shared ??= takeCensus(node))
   }
   gauge(
     'partitions_without_leader',
@@ -107,23 +109,11 @@ export function describeHealthMetrics({ gauge, labelled }: Metrics, { engine, po
   )
 }
 
-export function describeAccessMetrics(metrics: Metrics, composition: Composition, usage: UsageTable): void {
-  const { audit, time } = composition.engine
-  describeIssuerMetrics(
-    metrics,
-    () => composition.control?.services.access,
-    () => time.nowMs(),
-  )
+export function describeAccessMetrics(metrics: Metrics, audit: AuditLog, usage: UsageTable): void {
   const family = (name: string, help: string, labels: string[], read: () => Sample[]) =>
     metrics.labelled(name, help, labels, () => Promise.resolve(read()))
   const samplesOf = (counts: ReadonlyMap<string, number>) =>
     Array.from(counts, ([label, count]): Sample => [[label], count])
-  family(
-    'authentications_total',
-    'Credentials that were accepted, rejected or expired.',
-    ['kind', 'outcome'],
-    () => composition.control?.services.access.use.counts() ?? [],
-  )
   family('refusals_total', 'Requests and frames whose caller lacked a right.', ['right'], () =>
     samplesOf(audit.refusalCounts),
   )
@@ -145,7 +135,7 @@ export function describeAccessMetrics(metrics: Metrics, composition: Composition
 /** Most bounds lie between the defaults of `heartbeatMs` and `suspectMs`. */
 const GAP_BUCKETS = [0.11, 0.125, 0.15, 0.175, 0.2, 0.25, 0.3, 0.4, 0.5, 0.75, 1, 2, 5]
 
-function describeHeartbeats(metrics: Metrics, { heartbeats, clock }: Engine): void {
+function describeHeartbeats(metrics: Metrics, { heartbeats, clock }: Node): void {
   const gaps = metrics.histogram(
     'heartbeat_gap_seconds',
     'Time between two heartbeats of a peer.',
@@ -165,4 +155,34 @@ function describeHeartbeats(metrics: Metrics, { heartbeats, clock }: Engine): vo
     before = view
   })
   metrics.counter('peer_suspicions_total', 'How often a live peer fell silent or stopped.', () => suspicions)
+}
+
+export function describeSecretMetrics({ labelled }: Metrics, secrets: BrokerSecrets): void {
+  labelled('tls_handshakes_total', 'New connections on ports with TLS.', ['listener', 'outcome'], async () =>
+    secrets.ports.flatMap(({ port, handshakes }) =>
+      Object.entries(handshakes).map(([outcome, count]): Sample => [[port, outcome], count]),
+    ),
+  )
+  labelled(
+    'certificate_expires_seconds',
+    'Time until the certificate of a port expires. Negative after that.',
+    ['listener'],
+    async () =>
+      secrets.expiries().map(({ listener, expiresInMs }) => [[listener], Math.floor(expiresInMs / 1000)]),
+  )
+  labelled(
+    'internal_encryption',
+    "How the broker connects to other brokers: 'certificates', 'secret', 'plaintext', or 'loopback' for plaintext within one machine.",
+    ['kind'],
+    async () => [[[secrets.encryption], 1]],
+  )
+  labelled(
+    'cluster_secret_position',
+    'Position of each cluster secret in its file. The broker signs with number 1.',
+    ['fingerprint'],
+    async () => {
+      const distinct = new Set(secrets.cluster.all().map(fingerprintOf))
+      return [...distinct].map((fingerprint, index) => [[fingerprint], index + 1])
+    },
+  )
 }

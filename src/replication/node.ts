@@ -1,47 +1,44 @@
 import { EventEmitter } from 'node:events'
 import { crc32 } from 'node:zlib'
-import { AuditLog } from '../services/access/audit/audit-log.ts'
-import { ShardTopic } from '../services/groups/coordinator/shard.ts'
-import { Metadata } from '../services/metadata/machine/metadata.ts'
-import { CallTable } from './routing/call-table.ts'
+import type { BrokerId, Replica as ReplicaId } from '../base/ids.ts'
+import { Conditions } from '../base/observability/conditions.ts'
+import type { Logger } from '../base/observability/logger.ts'
+import type { Metrics } from '../base/observability/metrics.ts'
+import type { Stages } from '../base/observability/stages.ts'
+import { Traffic } from '../base/observability/traffic.ts'
+import type { Pool } from '../base/pools/pool.ts'
 import type { Clock } from '../base/time/clock.ts'
-import type { ClusterSecrets } from '../base/cluster-secrets.ts'
-import type { HealthReport } from '../base/observability/health.ts'
-import type { Replica as ReplicaId } from '../base/ids.ts'
-import type { BrokerConfig } from '../broker/config/config.ts'
 import { ClusterTime } from '../consensus/detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../consensus/detector/detector.ts'
 import { StorageLossDetector } from '../consensus/detector/storage-loss-detector.ts'
-import { Conditions } from '../base/observability/conditions.ts'
-import type { Logger } from '../base/observability/logger.ts'
-import type { Stages } from '../base/observability/stages.ts'
-import { Traffic } from '../base/observability/traffic.ts'
-import { CatchUpPace } from './replica/catch-up-pace.ts'
+import { Tracer } from '../consensus/trace/tracer.ts'
 import { ConsistencyChecks } from './hosting/consistency-checks.ts'
-import { Heartbeats } from './hosting/heartbeats.ts'
-import { Loop } from './replica/loop.ts'
+import type { Placements } from './hosting/group-kind.ts'
+import { Heartbeats, Peers } from './hosting/heartbeats.ts'
+import { Hosting } from './hosting/hosting.ts'
 import { Registry } from './hosting/registry.ts'
-import { ReadAhead, type LoadPace } from '../services/log/read-ahead.ts'
+import { VoteEligibility } from './hosting/vote-eligibility.ts'
+import { CatchUpPace } from './replica/catch-up-pace.ts'
+import { Loop } from './replica/loop.ts'
 import type { ReplicaEvents } from './replica/replica-history.ts'
 import type { ReplicaHost } from './replica/replica-host.ts'
-import { Router } from './routing/router.ts'
 import { Snapshots } from './replica/snapshots.ts'
+import { CallTable } from './routing/call-table.ts'
+import { Router } from './routing/router.ts'
 import type { LogStore } from './storage/log-store.ts'
-import { Tracer } from '../consensus/trace/tracer.ts'
 import type { Transport } from './transport/transport.ts'
-import { VoteEligibility } from './hosting/vote-eligibility.ts'
 
-/** Everything that a broker takes from outside. A simulator replaces the disk, the network, time and randomness here. */
-export interface Environment {
-  readonly config: BrokerConfig
+/** Everything that a node takes from outside. A simulator replaces the disk, the network, time and randomness here. */
+export interface NodeEnvironment {
+  readonly config: {
+    readonly brokerId: BrokerId
+    readonly heartbeatMs: number
+    readonly suspectMs: number
+    readonly memory: { readonly appendQueueBytesMax: number }
+  }
   /** Open, but not recovered yet. */
   readonly store: LogStore & { readonly isSyncing: boolean }
   readonly transport: Transport
-  readonly secrets: ClusterSecrets
-  /** Only a real network has TLS. */
-  readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
-  /** Only a real event loop is shared with clients. */
-  readonly paceLoads?: LoadPace
   readonly clock: Clock
   /** This machine's wall clock, in epoch milliseconds. */
   readonly wallMs: () => number
@@ -52,74 +49,106 @@ export interface Environment {
   /** Returns a globally unique id. */
   readonly newId: () => string
   readonly logger: Logger
-  /** For audit events, which `logLevel` must not hide. Default: `logger`. */
-  readonly auditLogger?: Logger
   readonly stages: Stages
   /** Milliseconds between consistency checks. Simulators shorten it. */
   readonly exchangeMs?: number
 }
 
-/** The parts that all Paxos groups of a broker share. They exist from the start, before the broker belongs to a cluster. */
-export interface Engine extends Environment {
+/** The replication layer of one broker: what all its Paxos groups share. It exists before the broker belongs to a cluster. */
+export interface Node<Meta extends Placements = Placements> extends Pick<
+  NodeEnvironment,
+  'store' | 'transport' | 'clock' | 'bootId' | 'newId' | 'logger' | 'stages'
+> {
   readonly self: ReplicaId
   /** Empty until the broker has loaded its replica of the metadata. */
-  readonly metadata: Metadata
-  readonly loop: Loop
-  readonly registry: Registry
+  readonly metadata: Meta
   readonly time: ClusterTime
+  /** The cluster's time, in epoch milliseconds. */
+  readonly wallMs: () => number
+  readonly loop: Loop
+  readonly host: ReplicaHost
+  readonly registry: Registry
+  readonly hosting: Hosting
+  readonly replicaEvents: EventEmitter<ReplicaEvents>
   readonly heartbeats: Heartbeats
+  readonly peers: Peers
   readonly voteEligibility: VoteEligibility
   readonly consistencyChecks: ConsistencyChecks
   readonly router: Router
-  readonly host: ReplicaHost
-  readonly replicaEvents: EventEmitter<ReplicaEvents>
-  /** Hosting opens the shards of consumer groups through it, and their service listens to it. */
-  readonly shardTopic: ShardTopic
-  readonly readAhead: ReadAhead
-  readonly audit: AuditLog
   readonly conditions: Conditions
   readonly traffic: Traffic
+  /** Stops the broker. */
+  readonly fatal: (error: unknown) => void
 }
 
-/** `fatal` stops the broker. Each part depends only on parts above it, and subscribes to their events. */
-export function buildEngine(environment: Environment, fatal: (error: unknown) => void): Engine {
-  const { config, store, transport, clock, bootId, logger } = environment
+/** What a service on top of a node returns when it starts (src/broker/DESIGN.md#services). */
+export interface RunningService {
+  /** For the API, by name. If an earlier service has a port of that name, these members are added to it. */
+  readonly ports: Readonly<Record<string, object>>
+  /** For later services, by name. */
+  readonly provides: object
+  /** The broker has registered, and so has applied all metadata from before its start. */
+  ready?(): void
+  /** Ends all waits and background work at once. It may be called again. */
+  stop?(): void
+  /** What callers share in this service. */
+  pools?(): readonly Pool[]
+  describeMetrics?(metrics: Metrics): void
+}
+
+/** Each part depends only on the parts above it, and subscribes to their events. */
+export function buildNode<Meta extends Placements>(
+  environment: NodeEnvironment,
+  metadata: Meta,
+  fatal: (error: unknown) => void,
+): Node<Meta> {
+  const { config, store, transport, clock, bootId, newId, logger, stages } = environment
   const { brokerId, heartbeatMs, suspectMs } = config
   const self = { broker: brokerId, store: store.identity.storeId }
-  const metadata = new Metadata(config.overrides?.levels)
   const registry = new Registry()
   const loop = new Loop(clock, () => !store.isSyncing)
   const time = new ClusterTime({ ...environment, nowMs: () => clock.nowMs() })
   const wallMs = () => time.nowMs()
-  const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
-  const error = (sentence: string) => logger.error({}, sentence)
-  const observed = { conditions: new Conditions(logger, () => clock.nowMs()), traffic: new Traffic() }
-  const shared = { ...environment, ...observed, self: brokerId, registry, time, lossDetector, error, fatal }
+  const conditions = new Conditions(logger, () => clock.nowMs())
+  const shared = {
+    store,
+    transport,
+    clock,
+    bootId,
+    logger,
+    stages,
+    metadata,
+    registry,
+    time,
+    conditions,
+    fatal,
+  }
 
+  const lossDetector = new StorageLossDetector({ storeId: self.store, bootId })
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }
   const heartbeats = new Heartbeats({
     ...shared,
+    self: brokerId,
     detector: new Detector({ self: brokerId, bootId, tuning }),
+    lossDetector,
     heartbeatMs,
     send: (to, heartbeat) => transport.sendHeartbeat(to, heartbeat),
   })
-  const voteEligibility = new VoteEligibility({ ...shared, heartbeats })
+  const voteEligibility = new VoteEligibility({ ...shared, lossDetector, heartbeats })
   heartbeats.events.on('fenced', () => voteEligibility.onLostWrites())
-
-  const router = new Router({
-    ...shared,
-    metadata,
-    calls: new CallTable(brokerId, transport, metadata),
-    isAlive: (broker) => heartbeats.isVoting(broker, metadata.presentStore(broker)),
-  })
+  const peers = new Peers(brokerId, heartbeats, metadata)
+  const router = new Router({ ...shared, peers, calls: new CallTable(brokerId, transport, metadata) })
   followLinks(router, heartbeats, logger)
 
   const consistencyChecks = new ConsistencyChecks({
-    ...shared,
+    ...environment,
+    self: brokerId,
     replicas: () => registry.replicas(),
     replica: (group) => registry.replica(group),
     isAlive: (broker) => heartbeats.isAlive(broker),
     send: (to, digest) => transport.sendDigest(to, digest),
+    error: (sentence) => logger.error({}, sentence),
+    fatal,
   })
   const replicaEvents = new EventEmitter<ReplicaEvents>()
   const host: ReplicaHost = {
@@ -130,7 +159,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     checksum: (data, seed) => crc32(data, seed),
     bootNumber: 1 + Math.floor(clock.random() * (2 ** 31 - 1)),
     queued: { bytes: 0, bytesMax: config.memory.appendQueueBytesMax },
-    stages: environment.stages,
+    stages,
     tracer: new Tracer(brokerId, () => clock.nowMs()),
     observer: { events: replicaEvents, wallMs, heardAtMs: (peer) => heartbeats.lastContact(peer).heardAtMs },
     send: (to, group, message) => transport.sendMessage(to, group, message),
@@ -138,18 +167,12 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     applied: (position) => consistencyChecks.applied(position),
     fatal,
   }
-  const shardTopic = new ShardTopic({
-    partitions: config.groupShards,
-    wallMs,
-    checkpointEntries: config.overrides?.checkpointEntries,
-  })
-  const audit = new AuditLog({ auditLogger: logger, ...environment, broker: brokerId, wallMs })
-  const readAhead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs(), environment.paceLoads)
-  const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
-  return { ...shared, self, audit, replicaEvents, readAhead, ...parts }
+  const hosting = new Hosting({ ...shared, self, host })
+  const parts = { loop, host, hosting, replicaEvents, heartbeats, peers, voteEligibility, consistencyChecks }
+  return { ...shared, ...parts, self, newId, wallMs, router, traffic: new Traffic() }
 }
 
-function followLinks(router: Router, heartbeats: Heartbeats, logger: Environment['logger']): void {
+function followLinks(router: Router, heartbeats: Heartbeats, logger: Logger): void {
   heartbeats.events.on('change', (view) => {
     const alive = [...view.peers].filter(([, peer]) => peer.alive).map(([broker]) => broker)
     logger.debug({ alive }, 'The view of the other brokers changed.')

@@ -36,7 +36,7 @@ async function votesEverywhere(cluster: TestCluster, topic: Topic, id: number): 
         const member = broker.control.group.metadata.broker(cluster.broker(id).id)
         assert.deepEqual([member?.store, member?.pendingStore], [storeId, undefined])
       }
-      assert.equal(cluster.broker(id).engine.voteEligibility.reason, undefined)
+      assert.equal(cluster.broker(id).node.voteEligibility.reason, undefined)
     },
     { withinMs: 60_000 },
   )

@@ -33,7 +33,7 @@ test('a leader whose clock is ahead still deduplicates retries', async (t) => {
 
 test('heartbeats that a network failure has delayed do not look like a wrong clock', async (t) => {
   const { cluster } = await withTopic(t)
-  const { transport, engine, changes } = cluster.broker(1)
+  const { transport, node, changes } = cluster.broker(1)
   const { handlers } = transport
   const deliver = handlers.onHeartbeat
   const buffered: Parameters<typeof deliver>[] = []
@@ -41,7 +41,7 @@ test('heartbeats that a network failure has delayed do not look like a wrong clo
   await cluster.pass(4_000)
   // The oldest arrive, and then the connections are reset.
   for (const heartbeat of buffered.slice(0, 4)) deliver(...heartbeat)
-  assert.equal(engine.time.correctionMs, 0)
+  assert.equal(node.time.correctionMs, 0)
   await cluster.pass(2_500)
   assert.doesNotMatch(changes.join(), /clock/)
 })
@@ -50,9 +50,9 @@ test('a broker that starts with a wrong clock is corrected, and logs the beginni
   const { cluster } = await withTopic(t)
   await cluster.stop(1)
   cluster.wallOffsetMs.set(1, HOUR_MS)
-  const { changes, engine } = await cluster.open(1)
+  const { changes, node } = await cluster.open(1)
   await cluster.allReady()
-  assert.ok(Math.abs(engine.time.correctionMs + HOUR_MS) < 2_000)
+  assert.ok(Math.abs(node.time.correctionMs + HOUR_MS) < 2_000)
   cluster.wallOffsetMs.clear()
   await cluster.until(() =>
     assert.deepEqual(

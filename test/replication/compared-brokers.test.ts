@@ -44,7 +44,7 @@ test('a follower that lost both final Learns of an idle group has caught up with
 
 test('without the exchange such a follower stays behind', async (t) => {
   const { cluster, topic, group, leader, follower, replica } = await withRecord(t)
-  for (const broker of cluster.brokers) broker.engine.consistencyChecks.stop()
+  for (const broker of cluster.brokers) broker.node.consistencyChecks.stop()
   cluster.network.loses = (_from, to, of, message) =>
     to === follower && of === group && message.kind === 'learn'
   await cluster.finish(cluster.append(leader, topic, 'last'))
@@ -68,9 +68,9 @@ test('a broker whose state machine has diverged stops, and the two that agree co
   assert.ok(stopped.failures.every((error) => String(error).includes(`group ${group} at slot`)))
   await cluster.kill(follower)
   await cluster.pass(PERIOD_MS)
-  for (const { failures, warnings, engine } of cluster.brokers) {
+  for (const { failures, warnings, node } of cluster.brokers) {
     assert.deepEqual(failures, [])
-    assert.ok(engine.consistencyChecks.differenceCount > 0)
+    assert.ok(node.consistencyChecks.differenceCount > 0)
     assert.equal(warnings.filter((sentence) => sentence.startsWith('I7: group')).length, 1)
   }
   await cluster.until(() => assert.ok(cluster.others(follower).includes(cluster.leaderOf(topic))))
@@ -81,11 +81,11 @@ test('brokers in agreement fall silent', async (t) => {
   const { cluster, topic, leader } = await withRecord(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.pass(PERIOD_MS)
-  const before = cluster.brokers.map(({ engine }) => engine.consistencyChecks.sentCount)
+  const before = cluster.brokers.map(({ node }) => node.consistencyChecks.sentCount)
   assert.ok(before.every((count) => count > 0))
   await cluster.pass(PERIOD_MS * 2)
   assert.deepEqual(
-    cluster.brokers.map(({ engine }) => engine.consistencyChecks.sentCount),
+    cluster.brokers.map(({ node }) => node.consistencyChecks.sentCount),
     before,
   )
 })

@@ -33,7 +33,7 @@ test('an unreadable page is served by another broker, and the damage is repaired
   assert.deepEqual(await cluster.finish(cluster.read(id, topic, { recordsMax: 1 })), ['first'])
   assert.deepEqual(await cluster.finish(cluster.read(id, topic, { fromOffset: 1 })), ['second', 'third'])
   await cluster.until(() => assert.equal(replica().repairedCount, 1))
-  const { registry } = cluster.broker(id).engine
+  const { registry } = cluster.broker(id).node
   assert.deepEqual([registry.damagedCount, registry.repairedCount], [0, 1])
   cluster.isolate(id)
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second', 'third'])
@@ -44,12 +44,12 @@ test('an unreadable page is served by another broker, and the damage is repaired
 test('the repair counter does not fall when a topic is deleted', async (t) => {
   const { cluster, id, group } = await withDamage(t)
   await cluster.allReady()
-  const { engine } = cluster.broker(id)
+  const { node } = cluster.broker(id)
   await cluster.finish(cluster.broker(id).store.scrub(Infinity))
-  await cluster.until(() => assert.equal(engine.registry.repairedCount, 1))
+  await cluster.until(() => assert.equal(node.registry.repairedCount, 1))
   await cluster.finish(cluster.services(id).directory.delete('orders', undefined))
-  await cluster.until(() => assert.equal(engine.registry.partition(group), undefined))
-  assert.equal(engine.registry.repairedCount, 1)
+  await cluster.until(() => assert.equal(node.registry.partition(group), undefined))
+  assert.equal(node.registry.repairedCount, 1)
 })
 
 test("a broker without a replica reads from a follower if the leader's copy is damaged", async (t) => {

@@ -8,7 +8,7 @@ import { withTopic } from './with-topic.ts'
 /** Delivers a placement to every running broker, as the control plane would. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {
   const altered = { ...topic, partitions: topic.partitions.map((one) => ({ ...one, ...change })) }
-  for (const broker of cluster.brokers) broker.composition.hosting.altered(altered)
+  for (const broker of cluster.brokers) broker.composition.node.hosting.altered(altered)
   return altered
 }
 
@@ -80,7 +80,7 @@ test('a replica that votes by its log stays while the metadata that reaches its 
   const leader = cluster.leaderOf(topic)
   const voters = [leader, cluster.others(leader).find((id) => id !== added)!, added]
   const moved = await change(cluster, topic, voters)
-  const { hosting } = cluster.broker(added).composition
+  const { hosting } = cluster.broker(added).node
   hosting.altered(topic)
   assert.equal(cluster.broker(added).store.retiredAt(group), 0)
   await cluster.until(() => assert.equal(cluster.broker(added).partition(group)?.replica.paxos.isVoter, true))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import type { Services } from '../../src/broker/services.ts'
+import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { SynodError, type ErrorCode } from '../../src/base/errors.ts'
 import type { StoreTuning } from '../../src/replication/storage/options.ts'
@@ -65,7 +65,7 @@ export class TestCluster {
     return [...this.#running.values()]
   }
 
-  services(id: number): Services {
+  services(id: number): Provided {
     return this.broker(id).services
   }
 

@@ -2,14 +2,15 @@ import { randomUUID } from 'node:crypto'
 import { fixedSecrets } from '../../src/base/cluster-secrets.ts'
 import { Composition } from '../../src/broker/composition.ts'
 import type { ControlPlane } from '../../src/broker/control-plane.ts'
-import type { Engine } from '../../src/replication/node.ts'
+import type { Node } from '../../src/replication/node.ts'
 import type { Membership } from '../../src/broker/membership/membership.ts'
 import type { DiskMonitor } from '../../src/broker/monitors/disk-monitor.ts'
-import type { Services } from '../../src/broker/services.ts'
+import type { Provided } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/broker/config/config.ts'
 import { memoryShares } from '../../src/broker/config/memory.ts'
 import type { Logger } from '../../src/base/observability/logger.ts'
 import { NO_STAGES } from '../../src/base/observability/stages.ts'
+import type { Metadata } from '../../src/services/metadata/machine/metadata.ts'
 import { Partition } from '../../src/services/log/partition.ts'
 import { decodeBody, encodeBody, json } from '../../src/replication/routing/call.ts'
 import { MemoryIdentityFile } from '../../src/replication/storage/identity.ts'
@@ -86,7 +87,7 @@ export class TestBroker {
       schedule: (run, delayMs) => void clock.later(run, delayMs),
       onFailure: (error) => opened.broker?.failures.push(error),
       onWarning: (sentence) => void opened.broker?.warnings.push(sentence),
-      onDamaged: (report) => opened.broker?.composition.damage.onDamage(report),
+      onDamaged: (report) => opened.broker?.composition.monitors.damage.onDamage(report),
       onIdle: () => opened.broker?.composition.writerIdle(),
       space: async () => opened.broker?.space ?? { freeBytes: 0, full: false },
       ...(options.tuning === undefined ? {} : { tuning: options.tuning }),
@@ -125,12 +126,12 @@ export class TestBroker {
     })
   }
 
-  get engine(): Engine {
-    return this.composition.engine
+  get node(): Node<Metadata> {
+    return this.composition.node
   }
 
   get disk(): DiskMonitor {
-    return this.composition.disk
+    return this.composition.monitors.disk
   }
 
   get membership(): Membership {
@@ -147,18 +148,20 @@ export class TestBroker {
     return control
   }
 
-  get services(): Services {
-    return this.control.services
+  get services(): Provided {
+    const { provided } = this.composition.services
+    if (provided === undefined) throw new Error(`Broker ${this.id} is in no cluster yet.`)
+    return provided
   }
 
   partition(group: GroupId): Partition | undefined {
-    return this.engine.registry.get(group, Partition)
+    return this.node.registry.get(group, Partition)
   }
 
   /** Serves a call as if another broker had sent it, and returns the JSON part of the reply. */
   async serve(kind: string, group: number, value: unknown, ...bytes: Uint8Array[]): Promise<unknown> {
     const body = Buffer.concat([encodeBody(json(), value), ...bytes])
-    const reply = await this.engine.router.calls.serve({ kind, group: group as GroupId, body }, 5_000)
+    const reply = await this.node.router.calls.serve({ kind, group: group as GroupId, body }, 5_000)
     return decodeBody(json(), reply).value
   }
 

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../base/ids.ts'
 import { SynodError } from '../../base/errors.ts'
 import { Partition } from '../../services/log/partition.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Node } from '../../replication/node.ts'
 
 /** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */
 const CONCURRENT_MAX = 64
@@ -15,8 +15,8 @@ const APPENDS_MS = 2_000
 /** An aborted transfer raises no event, so it is polled for. */
 const POLL_MS = 50
 
-export type HandOverParts = Pick<Engine, 'self' | 'registry' | 'heartbeats' | 'loop'>
-type Led = ReturnType<Engine['registry']['led']>[number]
+export type HandOverParts = Pick<Node, 'self' | 'registry' | 'heartbeats' | 'loop'>
+type Led = ReturnType<Node['registry']['led']>[number]
 
 /**
  * Transfers all leaderships of this broker evenly to in-sync replicas, before a shutdown or while the disk is full.

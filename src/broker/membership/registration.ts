@@ -5,13 +5,18 @@ import type { PeerAddress } from '../../replication/transport/transport.ts'
 import { IncompatibleVersionError } from '../../base/feature-level.ts'
 import type { BrokerInfo } from '../../base/topic.ts'
 import { VERSION } from '../../base/version.ts'
-import type { ControlPlane } from '../control-plane.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import type { MetadataGroup } from '../../services/metadata/machine/metadata-group.ts'
+import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
+import type { BrokerConfig } from '../config/config.ts'
+import type { Node } from '../../replication/node.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
 import { ownAddress } from './peer-addresses.ts'
 
-interface RegistrationOptions extends Engine {
-  readonly control: ControlPlane
+interface RegistrationOptions extends Node<Metadata> {
+  readonly config: BrokerConfig
+  readonly group: MetadataGroup
+  readonly controller: ControllerCalls
   /** Where clients reach this broker. */
   readonly publicUrl: () => string
   /** The cluster removed this broker while it was down. */
@@ -47,8 +52,8 @@ export class Registration {
 
   /** Why no controller has responded yet, for the readiness check. */
   get whyWaiting(): string {
-    const { control, heartbeats, self } = this.#options
-    const { configuration, leader, isVoter } = control.group.replica.paxos
+    const { group, heartbeats, self } = this.#options
+    const { configuration, leader, isVoter } = group.replica.paxos
     return missingQuorumReason({ self: self.broker, configuration, leader, isVoter, view: heartbeats.view })
   }
 
@@ -79,7 +84,7 @@ export class Registration {
 
   /** Records this broker in the metadata. Errors: 'no-leader' or 'no-quorum' until there is a controller. */
   async #send({ isUnheard = false } = {}): Promise<void> {
-    const { config, self, metadata, control, publicUrl } = this.#options
+    const { config, self, metadata, controller, publicUrl } = this.#options
     const info: BrokerInfo = {
       id: self.broker,
       store: self.store,
@@ -90,15 +95,15 @@ export class Registration {
       version: VERSION,
       levels: metadata.supportedLevels,
     }
-    await control.services.calls.register(info, isUnheard)
+    await controller.register(info, isUnheard)
   }
 
   /** This broker is registered with another store. It remains a learner until the controller replaces that store. */
   async #requestReplacement(registered: string): Promise<boolean> {
-    const { control, voteEligibility, logger, self } = this.#options
+    const { controller, voteEligibility, logger, self } = this.#options
     voteEligibility.registeredWith(registered)
     try {
-      await control.services.calls.change({ kind: 'replaceStore', ...self })
+      await controller.change({ kind: 'replaceStore', ...self })
       return true
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
@@ -109,9 +114,9 @@ export class Registration {
 
   /** Retries in the background, so that the broker can serve reads meanwhile. */
   #awaitReplacement(): void {
-    const { clock, isStopped, host } = this.#options
+    const { clock, isStopped, fatal } = this.#options
     clock.later(() => {
-      if (!isStopped()) this.register().catch(host.fatal)
+      if (!isStopped()) this.register().catch(fatal)
     }, REPLACEMENT_POLL_MS)
   }
 
@@ -120,12 +125,12 @@ export class Registration {
    * broker without live peers asks the controller.
    */
   #watchForRemoval(): void {
-    const { clock, isStopped, host } = this.#options
+    const { clock, isStopped, fatal } = this.#options
     const check = async () => {
       if (!isStopped() && this.#isIsolated) await this.#askWhetherRemoved()
     }
     if (isStopped()) return
-    this.#removalTicker ??= new Ticker(clock, REMOVAL_POLL_MS, check, host.fatal)
+    this.#removalTicker ??= new Ticker(clock, REMOVAL_POLL_MS, check, fatal)
     this.#removalTicker.start()
   }
 
@@ -150,5 +155,23 @@ export class Registration {
     if (reason === this.#loggedReason) return
     this.#loggedReason = reason
     this.#options.logger.warn({ code: error.code }, reason)
+  }
+}
+
+/** Peers also reject a restarted broker while they consider its old process alive, but for 5 s at most. */
+const CERTAIN_AFTER_MS = 15_000
+/** A rejected broker redials several times per second, so a longer gap means that it was accepted. */
+const SERIES_GAP_MS = 3_000
+
+/** Detects another process with this broker's id by how long peers keep rejecting this one as a duplicate. */
+export class DuplicateIdDetector {
+  #sinceMs = -Infinity
+  #lastMs = -Infinity
+
+  /** Records a rejection. Returns true once the duplicate is certain. */
+  refused(nowMs: number): boolean {
+    if (nowMs - this.#lastMs > SERIES_GAP_MS) this.#sinceMs = nowMs
+    this.#lastMs = nowMs
+    return nowMs - this.#sinceMs >= CERTAIN_AFTER_MS
   }
 }

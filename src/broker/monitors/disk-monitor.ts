@@ -2,6 +2,7 @@ import type { Conditions } from '../../base/observability/conditions.ts'
 import type { LogStore } from '../../replication/storage/log-store.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
+import { handOverAll, type HandOverParts } from '../membership/hand-over.ts'
 
 const INTERVAL_MS = 2_000
 
@@ -47,5 +48,61 @@ export class DiskMonitor {
     } catch (error) {
       conditions.set('disk-space-unknown', `Cannot read the free disk space (${String(error)}).`)
     }
+  }
+}
+
+/** Transfers are repeated while the disk is full: this broker may be elected again, or a follower may catch up. */
+const RETRY_MS = 500
+/** Writes are still accepted for this long while the transfers run. They fit into the reserved space. */
+const GRACE_MS = 2_000
+
+interface FullDiskParts extends HandOverParts {
+  readonly conditions: Conditions
+  fatal(error: unknown): void
+}
+
+/**
+ * While the disk is nearly full, the broker announces that in its heartbeats, transfers its leaderships
+ * (docs/protocol.md#leader-transfer), and rejects writes to the partitions that it still leads. It keeps voting;
+ * the remaining space is reserved for that.
+ */
+export class FullDisk {
+  readonly #ticker: Ticker
+  readonly #parts: FullDiskParts
+  #isFull = false
+  #graceEndsAtMs = 0
+
+  constructor(parts: FullDiskParts) {
+    this.#ticker = new Ticker(parts.loop.clock, RETRY_MS, () => this.#handOver(), parts.fatal)
+    this.#parts = parts
+  }
+
+  stop(): void {
+    this.#ticker.stop()
+  }
+
+  get refusesWrites(): boolean {
+    return this.#isFull && this.#parts.loop.clock.nowMs() >= this.#graceEndsAtMs
+  }
+
+  update(isFull: boolean): void {
+    const { heartbeats, loop, conditions } = this.#parts
+    if (isFull === this.#isFull || this.#ticker.isStopped) return
+    this.#isFull = isFull
+    this.#graceEndsAtMs = loop.clock.nowMs() + GRACE_MS
+    heartbeats.setFull(isFull)
+    if (!isFull) return conditions.end('disk-full')
+    conditions.set(
+      'disk-full',
+      'The disk is nearly full. Transferring leaderships; partitions without another leader reject writes.',
+    )
+    this.#ticker.runNow()
+  }
+
+  async #handOver(): Promise<void> {
+    this.#ticker.intervalMs = this.#isFull ? RETRY_MS : Infinity
+    if (!this.#isFull) return
+    await handOverAll(this.#parts)
+    this.#graceEndsAtMs = -Infinity
   }
 }

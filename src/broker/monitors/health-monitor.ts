@@ -1,9 +1,11 @@
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
 import { PauseDetector } from '../../base/time/pause-detector.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { ConditionName } from '../../base/observability/health.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
-import type { Engine } from '../../replication/node.ts'
-import { takeCensus } from './partition-census.ts'
+import type { Node } from '../../replication/node.ts'
+import { inSyncNeeded, majority } from '../../base/majority.ts'
+import { replicationFactorOf } from '../../base/topic.ts'
 
 const INTERVAL_MS = 1_000
 /** Longer than an election, a leader transfer, or the first contact with a peer. */
@@ -16,30 +18,30 @@ const EXAMPLES_MAX = 3
 
 /** Turns what the failure detector and the replicas know into conditions: peers, links, disk, controller, partitions. */
 export class HealthMonitor {
-  readonly #engine: Engine
+  readonly #node: Node<Metadata>
   readonly #ticker: Ticker
   /** An outage can be shorter than the interval. */
   readonly #onChange = () => this.#checkView()
   readonly #pauses = new PauseDetector(INTERVAL_MS + PAUSE_MS_MIN)
   #peers: readonly BrokerId[] = []
 
-  constructor(engine: Engine) {
-    this.#engine = engine
-    this.#ticker = new Ticker(engine.clock, INTERVAL_MS, () => this.#check())
+  constructor(node: Node<Metadata>) {
+    this.#node = node
+    this.#ticker = new Ticker(node.clock, INTERVAL_MS, () => this.#check())
   }
 
   start(): void {
-    this.#engine.heartbeats.events.on('change', this.#onChange)
+    this.#node.heartbeats.events.on('change', this.#onChange)
     this.#ticker.start()
   }
 
   stop(): void {
-    this.#engine.heartbeats.events.off('change', this.#onChange)
+    this.#node.heartbeats.events.off('change', this.#onChange)
     this.#ticker.stop()
   }
 
   #check(): void {
-    const { conditions, heartbeats, router, registry, clock, logger } = this.#engine
+    const { conditions, heartbeats, router, registry, clock, logger } = this.#node
     const overdueMs = this.#pauses.check(clock.nowMs())
     if (overdueMs > 0)
       logger.warn(
@@ -61,14 +63,14 @@ export class HealthMonitor {
         : 'This broker reaches no controller, so it cannot change topics, keys or brokers.',
       { holdMs: HOLD_MS },
     )
-    const { withoutLeader, belowMinInSync, underReplicated } = takeCensus(this.#engine)
+    const { withoutLeader, belowMinInSync, underReplicated } = takeCensus(this.#node)
     this.#setPartitions('partitions-without-leader', withoutLeader, 'no leader that this broker reaches')
     this.#setPartitions('partitions-below-min-in-sync', belowMinInSync, 'too few replicas in sync to write')
     this.#setPartitions('partitions-under-replicated', underReplicated, 'a replica that is not in sync')
   }
 
   #setPartitions(name: ConditionName, groups: readonly GroupId[], what: string): void {
-    const { conditions, metadata } = this.#engine
+    const { conditions, metadata } = this.#node
     if (groups.length === 0) return conditions.end(name)
     const examples = groups.slice(0, EXAMPLES_MAX).map((group) => {
       const found = metadata.partition(group)
@@ -80,7 +82,7 @@ export class HealthMonitor {
   }
 
   #checkView(): void {
-    const { conditions, heartbeats, metadata, self } = this.#engine
+    const { conditions, heartbeats, metadata, self } = this.#node
     conditions.set(
       'disk-stalled',
       heartbeats.view?.selfStalled === true
@@ -97,7 +99,7 @@ export class HealthMonitor {
   }
 
   #checkPeer(peer: BrokerId): void {
-    const { conditions, heartbeats, self } = this.#engine
+    const { conditions, heartbeats, self } = this.#node
     const peers = heartbeats.view?.peers
     const view = peers?.get(peer)
     const isUp =
@@ -122,4 +124,72 @@ export class HealthMonitor {
       : `Broker ${peer} runs, but its heartbeats do not arrive. It is still starting, or the link is down.`
     conditions.set('link-down', message, { peer, holdMs: HOLD_MS })
   }
+}
+
+/** The partitions in trouble, as far as one broker can tell. It includes those of internal topics. */
+export interface PartitionCensus {
+  /** Several brokers may list the same partition. */
+  readonly withoutLeader: GroupId[]
+  /** Only the leader lists a partition in these two. The second is a part of the first. */
+  readonly underReplicated: GroupId[]
+  readonly belowMinInSync: GroupId[]
+  /** Replicas of led partitions that are out of sync, and are unreachable or have not reported how far they are. */
+  unknownReplicaCount: number
+}
+
+type CensusParts = Pick<Node<Metadata>, 'registry' | 'router' | 'metadata' | 'peers'>
+
+/** It sends no message and changes no replica. */
+export function takeCensus(node: CensusParts): PartitionCensus {
+  const { registry, router, metadata } = node
+  const census: PartitionCensus = {
+    withoutLeader: abandoned(node),
+    underReplicated: [],
+    belowMinInSync: [],
+    unknownReplicaCount: 0,
+  }
+  for (const { replica } of registry.partitions()) {
+    const { group, paxos } = replica
+    if (!replica.isLeader) {
+      if (paxos.isVoter && !router.reachesLeader(group)) census.withoutLeader.push(group)
+      continue
+    }
+    const voterCount = paxos.configuration.voters.length
+    const inSyncCount = bitCount(paxos.voterBits('in-sync'))
+    const placed = metadata.partition(group)
+    const wantedCount = Math.max(voterCount, placed === undefined ? 0 : replicationFactorOf(placed.placement))
+    const isBelow = inSyncCount < inSyncNeeded(voterCount, placed?.topic.config.minInSync)
+    if (isBelow) census.belowMinInSync.push(group)
+    if (inSyncCount === wantedCount && !isBelow) continue
+    census.underReplicated.push(group)
+    const laggingCount = bitCount(paxos.voterBits('beyond-max-lag') & paxos.voterBits('alive'))
+    census.unknownReplicaCount += voterCount - inSyncCount - laggingCount
+  }
+  return census
+}
+
+/** Partitions without a voter here whose majority is down. If all their brokers are down, no replica would report them. */
+function abandoned({ registry, metadata, peers }: CensusParts): GroupId[] {
+  const down = metadata
+    .brokers()
+    .map(({ id }) => id)
+    .filter((id) => !peers.isVoting(id))
+  const groups: GroupId[] = []
+  if (down.length === 0) return groups
+  const isDown = new Set(down)
+  for (const { partitions } of metadata.topics()) {
+    for (const { group, replicas } of partitions) {
+      let upCount = 0
+      for (const broker of replicas) if (!isDown.has(broker)) upCount++
+      if (upCount < majority(replicas.length) && registry.replica(group)?.paxos.isVoter !== true)
+        groups.push(group)
+    }
+  }
+  return groups
+}
+
+function bitCount(bits: number): number {
+  let count = 0
+  for (let left = bits; left !== 0; left &= left - 1) count++
+  return count
 }

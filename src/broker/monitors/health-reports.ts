@@ -1,12 +1,16 @@
 import { z } from 'zod'
 import { SynodError } from '../../base/errors.ts'
 import { encodeBody, json, type Call } from '../../replication/routing/call.ts'
+import { PeerUnreachable } from '../../replication/transport/transport.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { sharedRun } from '../../base/time/shared-run.ts'
 import { Throttle } from '../../base/time/throttle.ts'
 import type { BrokerHealth, FailedProbe, HealthReport } from '../../base/observability/health.ts'
 import { brokerId, CONTROLLER_GROUP, type BrokerId } from '../../base/ids.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Node } from '../../replication/node.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import type { ClusterSecrets } from '../../base/cluster-secrets.ts'
+import { isCallFailure } from '../../replication/routing/call-table.ts'
 import { fingerprintOf } from '../secrets/broker-secrets.ts'
 
 /** A lane that is stuck behind a lost packet reconnects within this time, and then passes small requests again. */
@@ -21,12 +25,17 @@ const PROBED_PEERS_MAX = 16
 /** A large request blocks a lane that drops it for seconds, so no caller may cause more of them than this allows. */
 const PROBES_CACHED_MS = 10_000
 
+interface Parts extends Node<Metadata> {
+  readonly secrets: ClusterSecrets
+  readonly describeTls?: () => Pick<HealthReport, 'encryption' | 'certificates'>
+}
+
 /**
  * Gathers what every broker knows about its own health, over the internal port, so that a client needs to reach only one.
  * Nothing here runs in the background.
  */
 export class HealthReports {
-  readonly #engine: Engine
+  readonly #parts: Parts
   readonly #whyNotReady: () => string | undefined
   readonly #throttle: Throttle
   /** Its request names a broker. Another broker passes it on, because its own link may work. */
@@ -35,11 +44,11 @@ export class HealthReports {
   readonly #echoCall: Call<string, undefined>
   #probes: { readonly result: Promise<FailedProbe[]>; readonly atMs: number } | undefined
 
-  constructor(engine: Engine, whyNotReady: () => string | undefined) {
-    this.#engine = engine
+  constructor(parts: Parts, whyNotReady: () => string | undefined) {
+    this.#parts = parts
     this.#whyNotReady = whyNotReady
-    this.#throttle = new Throttle(engine.clock)
-    const { calls } = engine.router
+    this.#throttle = new Throttle(parts.clock)
+    const { calls } = parts.router
     const effect = () => 'read-only' as const
     this.#reportCall = calls.define({
       name: 'health-report',
@@ -68,12 +77,12 @@ export class HealthReports {
   readonly gather = sharedRun(() => this.#throttle.run(() => this.#gather()))
 
   async #gather(): Promise<readonly BrokerHealth[]> {
-    const { metadata, router, self } = this.#engine
+    const { metadata, router, self } = this.#parts
     const ids = metadata.brokers().map(({ id }) => id)
     // The reports come first, because a probe can block a lane.
     const direct = await Promise.all(ids.map((id) => this.#ask(id, id)))
     const relay = ids.find((id, at) => id !== self.broker && direct[at] !== undefined)
-    const context = { group: CONTROLLER_GROUP, timeoutMs: PATIENCE_MS + 2 * LARGE_TIMEOUT_MS }
+    const context = { timeoutMs: PATIENCE_MS + 2 * LARGE_TIMEOUT_MS }
     return Promise.all(
       ids.map(async (id, at): Promise<BrokerHealth> => {
         const report = direct[at]
@@ -81,14 +90,13 @@ export class HealthReports {
           const relayed = relay === undefined ? undefined : await this.#ask(relay, id, 2 * PATIENCE_MS)
           return { id, report: relayed, failedProbes: undefined }
         }
-        const probing = router.calls.at(id, this.#probesCall, undefined, context)
-        return { id, report, failedProbes: await probing.catch(() => undefined) }
+        return { id, report, failedProbes: await router.calls.ask(id, this.#probesCall, undefined, context) }
       }),
     )
   }
 
   #own(): HealthReport {
-    const { metadata, heartbeats, router, conditions, secrets, describeTls, self } = this.#engine
+    const { metadata, heartbeats, router, conditions, secrets, describeTls, self } = this.#parts
     return {
       whyNotReady: this.#whyNotReady(),
       controller: router.reachesLeader(CONTROLLER_GROUP) ? router.leaderOf(CONTROLLER_GROUP) : undefined,
@@ -104,10 +112,13 @@ export class HealthReports {
 
   /** Undefined if `asked` does not respond, is starting, or is too old to know the call. */
   async #ask(asked: BrokerId, about: BrokerId, withinMs = PATIENCE_MS): Promise<HealthReport | undefined> {
-    const { calls } = this.#engine.router
+    const { calls } = this.#parts.router
     return this.#persist(asked, withinMs, (timeoutMs) =>
       calls.at(asked, this.#reportCall, about, { group: CONTROLLER_GROUP, timeoutMs }),
-    ).catch(() => undefined)
+    ).catch((error: unknown) => {
+      if (!isCallFailure(error)) throw error
+      return undefined
+    })
   }
 
   /** Repeats a request while the peer is alive and sends no response. Errors: the last one. */
@@ -116,9 +127,13 @@ export class HealthReports {
     withinMs: number,
     send: (timeoutMs: number) => Promise<Reply>,
   ): Promise<Reply> {
-    const { clock, heartbeats, self } = this.#engine
+    const { clock, heartbeats, self } = this.#parts
     const endMs = clock.nowMs() + withinMs
-    for (let failure: unknown = new Error(`Broker ${peer} is down.`); ; await sleep(clock, RETRY_MS)) {
+    for (
+      let failure: unknown = new PeerUnreachable(`Broker ${peer} is down.`);
+      ;
+      await sleep(clock, RETRY_MS)
+    ) {
       const leftMs = Math.floor(endMs - clock.nowMs())
       if (leftMs <= 0 || (peer !== self.broker && !heartbeats.isAlive(peer))) throw failure
       try {
@@ -131,7 +146,7 @@ export class HealthReports {
   }
 
   #probeAll(): Promise<FailedProbe[]> {
-    const { metadata, heartbeats, clock, self } = this.#engine
+    const { metadata, heartbeats, clock, self } = this.#parts
     const atMs = clock.nowMs()
     if (this.#probes !== undefined && atMs - this.#probes.atMs < PROBES_CACHED_MS) return this.#probes.result
     const linked = metadata
@@ -151,7 +166,7 @@ export class HealthReports {
 
   /** Tests the direction from this broker to the peer. It uses the transport itself, so that no detour can hide a fault. */
   async #probe(peer: BrokerId): Promise<FailedProbe[]> {
-    const { transport, heartbeats } = this.#engine
+    const { transport, heartbeats } = this.#parts
     const { name: kind, request } = this.#echoCall
     const echo = (bytes: number, timeoutMs: number) => {
       const body = encodeBody(request, 'x'.repeat(bytes))

@@ -1,14 +1,15 @@
 import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import { SynodError } from '../../base/errors.ts'
 import type { Clock } from '../../base/time/clock.ts'
 import { Ticker } from '../../base/time/ticker.ts'
 import type { Hello, PeerAddress } from '../../replication/transport/transport.ts'
 import type { BrokerId } from '../../base/ids.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Node } from '../../replication/node.ts'
 
 const INTERVAL_MS = 1_000
 
-export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats' | 'conditions'> {
-  readonly voteEligibility: Pick<Engine['voteEligibility'], 'onGivenUp'>
+export interface SeedParts extends Pick<Node, 'store' | 'heartbeats' | 'conditions'> {
+  readonly voteEligibility: Pick<Node['voteEligibility'], 'onGivenUp'>
   readonly seeds: ReadonlyMap<BrokerId, PeerAddress>
   readonly clock: Pick<Clock, 'later'>
   readonly metadata: Metadata
@@ -42,6 +43,15 @@ export class SeedMonitor {
   /** Why the broker is not ready and refuses writes. */
   get conflict(): string | undefined {
     return this.#conflict
+  }
+
+  /** Writes would go to another cluster than the configured one. Reads stay possible, for an export. Error: 'no-quorum'. */
+  requireWritable(): void {
+    if (this.#conflict === undefined) return
+    throw new SynodError('no-quorum', this.#conflict, {
+      hint: 'An operator has to resolve this; reads still work.',
+      retryAfterMs: 1_000,
+    })
   }
 
   async check(): Promise<void> {

@@ -1,5 +1,5 @@
 import type { BrokerConfig } from '../config/config.ts'
-import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import { Metadata } from '../../services/metadata/machine/metadata.ts'
 import { SynodError } from '../../base/errors.ts'
 import {
   PeerSilent,
@@ -8,6 +8,7 @@ import {
   type PeerAddress,
 } from '../../replication/transport/transport.ts'
 import type { BrokerId, StoreId } from '../../base/ids.ts'
+import type { StoredGroup } from '../../replication/hosting/group-kind.ts'
 
 /** Asks the broker at this address for its identity. Errors: `PeerUnreachable` if it does not respond. */
 export type AskHello = (address: PeerAddress) => Promise<Hello>
@@ -84,4 +85,15 @@ export function isGivenUp(
     }
     void Promise.all(addresses.map(ask)).then(() => resolve(false))
   })
+}
+
+/** Replays the stored log, including entries that may not be chosen, up to its end or first damaged entry. */
+export function heldMetadata({ rows, applied, recovered }: StoredGroup): Metadata {
+  const metadata = new Metadata()
+  metadata.restore(rows, applied)
+  for (const [index, entry] of recovered.tail.entries()) {
+    if (entry.slot !== applied.slot + index + 1) break
+    metadata.apply(entry)
+  }
+  return metadata
 }

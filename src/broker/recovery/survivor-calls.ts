@@ -1,10 +1,9 @@
 import { SynodError } from '../../base/errors.ts'
 import type { AnyReplica } from '../../replication/hosting/group-kind.ts'
-import type { Hosting } from '../../replication/hosting/hosting.ts'
 import { json } from '../../replication/routing/call.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type StoreId } from '../../base/ids.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Node } from '../../replication/node.ts'
 import type { Copy } from './recovery-plan.ts'
 
 const TIMEOUT_MS = 10_000
@@ -27,25 +26,23 @@ export interface TakeOver {
 
 /** What an unsafe recovery asks of each surviving broker. All calls are idempotent, and none needs a controller. */
 export class SurvivorCalls {
-  readonly #engine: Engine
-  readonly #hosting: Hosting
+  readonly #node: Node
   readonly #report
   readonly #giveUp
   readonly #chooseTails
   readonly #takeOver
 
-  constructor(engine: Engine, hosting: Hosting) {
-    this.#engine = engine
-    this.#hosting = hosting
+  constructor(node: Node) {
+    this.#node = node
     const define = <Request, Reply>(name: string, run: (request: Request) => Reply | Promise<Reply>) => {
-      const { calls } = engine.router
+      const { calls } = node.router
       const shape = { request: json<Request>(), reply: json<Reply>() }
       const call = calls.define({ ...shape, name, effect: () => 'idempotent', run })
       return (broker: BrokerId, request: Request) =>
         calls.at(broker, call, request, { group: CONTROLLER_GROUP, timeoutMs: TIMEOUT_MS })
     }
     this.#report = define('copies', (groups: readonly GroupId[]) => this.#reportHere(groups))
-    this.#giveUp = define('give-up', (stores: readonly StoreId[]) => engine.voteEligibility.giveUp(stores))
+    this.#giveUp = define('give-up', (stores: readonly StoreId[]) => node.voteEligibility.giveUp(stores))
     this.#chooseTails = define('choose-tails', (groups: readonly GroupId[]) => this.#chooseTailsHere(groups))
     this.#takeOver = define('take-over', (orders: readonly TakeOver[]) => this.#takeOverHere(orders))
   }
@@ -73,7 +70,7 @@ export class SurvivorCalls {
   }
 
   #reportHere(groups: readonly GroupId[]): Report {
-    const { registry, heartbeats, voteEligibility, self } = this.#engine
+    const { registry, heartbeats, voteEligibility, self } = this.#node
     const copies = groups.flatMap((group): Copy[] => {
       const paxos = registry.replica(group)?.paxos
       if (paxos === undefined) return []
@@ -91,11 +88,11 @@ export class SurvivorCalls {
     const replicas = groups.map((group) => this.#replicaOf(group))
     for (const replica of replicas) replica.chooseTail()
     await this.#until(() => replicas.every(({ paxos }) => paxos.isTailChosen))
-    return groups.map((group) => this.#engine.registry.partition(group)?.highWatermark ?? 0)
+    return groups.map((group) => this.#node.registry.partition(group)?.highWatermark ?? 0)
   }
 
   async #takeOverHere(orders: readonly TakeOver[]): Promise<void> {
-    const { registry, clock } = this.#engine
+    const { registry, clock } = this.#node
     const replicas = orders.map(({ group, configuration }) => {
       const replica = this.#replicaOf(group)
       replica.takeOver(configuration, registry.partition(group)?.recoveryCommand?.())
@@ -109,16 +106,16 @@ export class SurvivorCalls {
 
   /** Starts an empty replica if no copy is left. */
   #replicaOf(group: GroupId): AnyReplica {
-    const { registry, metadata } = this.#engine
+    const { registry, metadata, hosting } = this.#node
     const placed = metadata.partition(group)
-    if (placed !== undefined) this.#hosting.adopt(placed.topic, placed.placement)
+    if (placed !== undefined) hosting.adopt(placed.topic, placed.placement)
     const replica = registry.replica(group)
     if (replica === undefined) throw unfinished()
     return replica
   }
 
   async #until(isDone: () => boolean): Promise<void> {
-    const { clock } = this.#engine
+    const { clock } = this.#node
     const endMs = clock.nowMs() + TIMEOUT_MS
     while (!isDone()) {
       if (clock.nowMs() > endMs) throw unfinished()

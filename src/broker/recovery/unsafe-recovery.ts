@@ -1,15 +1,16 @@
 import { SHARD_TOPIC_NAME } from '../../services/groups/coordinator/shard.ts'
-import type { GroupService } from '../../services/groups/service.ts'
+import type { RewindGroups } from '../../services/groups/service.ts'
 import type { ControllerCalls } from '../../services/metadata/controller-calls.ts'
 import { RECOVERED_GROUPS_MAX } from '../../services/metadata/machine/commands/replacement-commands.ts'
 import { isLeaderless, SynodError } from '../../base/errors.ts'
-import type { Hosting } from '../../replication/hosting/hosting.ts'
+import type { Metadata } from '../../services/metadata/machine/metadata.ts'
+import type { BrokerConfig } from '../config/config.ts'
 import { sleep } from '../../base/time/clock.ts'
 import { PeerLost, PeerUnreachable } from '../../replication/transport/transport.ts'
 import type { GroupPosition } from '../../services/groups/port/status.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
 import type { Recovery, RecoveryRequest } from '../../services/metadata/port/operation.ts'
-import type { Engine } from '../../replication/node.ts'
+import type { Node, RunningService } from '../../replication/node.ts'
 import { planRecovery, type Copy, type RecoveryPlan, type Rescue } from './recovery-plan.ts'
 import { peerAddresses, respondingBrokers, type AskHello } from './roll-call.ts'
 import { GROUPS_MAX, inParts, SurvivorCalls } from './survivor-calls.ts'
@@ -19,12 +20,24 @@ const STEP_MS = 20_000
 const RETRY_MS = 100
 const ROLL_CALL_PAUSE_MS = 500
 
-interface Parts {
-  readonly engine: Engine
-  readonly hosting: Hosting
+interface Given {
+  readonly config: BrokerConfig
   readonly askHello: AskHello
+}
+
+interface Uses {
   readonly controller: ControllerCalls
-  readonly groups: Pick<GroupService, 'rewind'>
+  readonly rewindGroups: RewindGroups
+}
+
+type Parts = Given & Uses & { readonly node: Node<Metadata> }
+
+export function recoveryService(node: Node<Metadata>, given: Given) {
+  return (uses: Uses) => {
+    const recovery = new UnsafeRecovery({ ...given, ...uses, node })
+    const recover = recovery.run.bind(recovery)
+    return { ports: { operations: { recover } }, provides: { recovery } } satisfies RunningService
+  }
 }
 
 /**
@@ -32,14 +45,14 @@ interface Parts {
  * (docs/protocol.md#unsafe-recovery). Any surviving broker can run it, because there may be no controller. Each step is
  * idempotent, so an interrupted recovery is simply run again.
  */
-export class UnsafeRecovery {
+class UnsafeRecovery {
   readonly #parts: Parts
   readonly #survivors: SurvivorCalls
   #isRunning = false
 
   constructor(parts: Parts) {
     this.#parts = parts
-    this.#survivors = new SurvivorCalls(parts.engine, parts.hosting)
+    this.#survivors = new SurvivorCalls(parts.node)
   }
 
   /** Errors: 'would-lose-quorum' if it is not needed or not safe; 'overloaded', 'replica-damaged', 'no-quorum'. */
@@ -67,8 +80,8 @@ export class UnsafeRecovery {
   }
 
   async #rollCall(): Promise<readonly Replica[]> {
-    const { engine, askHello } = this.#parts
-    const { metadata, config, store, clock, self, registry, heartbeats, voteEligibility } = engine
+    const { node, config, askHello } = this.#parts
+    const { metadata, store, clock, self, registry, heartbeats, voteEligibility } = node
     if (voteEligibility.hasLostWrites || metadata.presentStore(self.broker) !== self.store)
       throw refusal(`Broker ${self.broker} has lost its store.`, 'Ask a broker that has kept its data.')
     const pause = () => sleep(clock, ROLL_CALL_PAUSE_MS)
@@ -93,7 +106,7 @@ export class UnsafeRecovery {
   }
 
   #plan(responding: readonly Replica[]): Promise<{ plan: RecoveryPlan; survivors: readonly Replica[] }> {
-    const { metadata } = this.#parts.engine
+    const { metadata } = this.#parts.node
     return this.#retry(async () => {
       const { appliedSlot } = metadata
       const partitions = [...metadata.topics()].flatMap((topic) => topic.partitions)
@@ -124,7 +137,7 @@ export class UnsafeRecovery {
    * finishing it cannot give up a broker that has only stopped since.
    */
   #lacksRemovals({ lostBrokers, lostStores }: RecoveryPlan, responding: readonly Replica[]): boolean {
-    const { metadata, heartbeats } = this.#parts.engine
+    const { metadata, heartbeats } = this.#parts.node
     const stays = (broker: BrokerId) =>
       !includesBroker(responding, broker) &&
       this.#isMember(broker) &&
@@ -133,7 +146,7 @@ export class UnsafeRecovery {
   }
 
   #isMember(broker: BrokerId): boolean {
-    return this.#parts.engine.metadata.brokers().some(({ id }) => id === broker)
+    return this.#parts.node.metadata.brokers().some(({ id }) => id === broker)
   }
 
   async #carryOut(
@@ -142,7 +155,7 @@ export class UnsafeRecovery {
     responding: readonly Replica[],
     by: string,
   ): Promise<Recovery> {
-    const { engine, controller } = this.#parts
+    const { node, controller } = this.#parts
     // From here on the groups without a majority cannot change, even if a lost broker returns.
     await Promise.all(
       survivors.map(({ broker }) => this.#retry(() => this.#survivors.giveUp(broker, first.lostStores))),
@@ -159,19 +172,19 @@ export class UnsafeRecovery {
     if (damaged.length > 0) throw damagedCopy(damaged.map(({ topic, partition }) => `${topic}/${partition}`))
     // A broker that runs on a new store gets its votes back by itself.
     for (const broker of plan.lostBrokers) if (!includesBroker(responding, broker)) await this.#remove(broker)
-    engine.logger.warn({ operation }, noteOf(plan, by))
+    node.logger.warn({ operation }, noteOf(plan, by))
     return { ...described, operation }
   }
 
   /** Returns the id of the operation. */
   async #recoverPartitions(plan: RecoveryPlan, by: string): Promise<string> {
-    const { engine, controller } = this.#parts
-    const { metadata, self, time } = engine
+    const { node, controller } = this.#parts
+    const { metadata, self, time } = node
     for (const { id, subject } of metadata.runningOperations())
       if (subject.kind === 'unsafe-recover')
         await controller.change({ kind: 'cancelOperation', operation: id })
     const rescues = plan.partitions.filter(({ copy }) => copy !== 'damaged')
-    const shared = { requestId: engine.newId(), groupCount: rescues.length, note: noteOf(plan, by) }
+    const shared = { requestId: node.newId(), groupCount: rescues.length, note: noteOf(plan, by) }
     const record = ({ broker, store }: Replica, part: readonly Rescue[], isLast = false) => {
       const recovered = part.map(({ group, configuration }) => ({ group, configuration }))
       const command = { ...shared, broker, store, groups: recovered, isLast, keepsFactor: true } as const
@@ -206,40 +219,37 @@ export class UnsafeRecovery {
 
   /** Must precede the take-over, after which producers reuse the lost offsets. All `rescues` are on one broker. */
   async #rewindConsumers(rescues: readonly Rescue[]): Promise<void> {
-    const { engine, groups } = this.#parts
+    const { node, rewindGroups } = this.#parts
     const offsets = await this.#survivors.chooseTails(
       rescues[0]!.broker,
       rescues.map(({ group }) => group),
     )
     const ends = new Map<string, GroupPosition[]>()
     for (const [at, { group }] of rescues.entries()) {
-      const found = engine.metadata.partition(group)
+      const found = node.metadata.partition(group)
       if (found === undefined) continue
       const end = { partition: found.placement.partition, nextOffset: offsets[at]! }
       ends.set(found.topic.id, [...(ends.get(found.topic.id) ?? []), end])
     }
-    await groups.rewind([...ends].map(([topicId, each]) => ({ topicId, ends: each })))
+    await rewindGroups([...ends].map(([topicId, each]) => ({ topicId, ends: each })))
   }
 
   /** Rebuilds the broker's replicas of the healthy partitions elsewhere, and keeps new partitions off it. */
   async #remove(broker: BrokerId): Promise<void> {
-    const { engine, controller } = this.#parts
-    const requestId = engine.newId()
+    const { node, controller } = this.#parts
+    const requestId = node.newId()
     const wish = { kind: 'remove-broker', broker, isForced: true } as const
     try {
       await this.#retry(() => controller.change({ kind: 'startOperation', requestId, wish }))
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
       // The partitions work. The broker may be leaving already, or may have returned with a new store.
-      engine.logger.warn(
-        { code: error.code },
-        `The recovery did not remove broker ${broker}. ${error.message}`,
-      )
+      node.logger.warn({ code: error.code }, `The recovery did not remove broker ${broker}. ${error.message}`)
     }
   }
 
   #describe(plan: RecoveryPlan, operation: string | undefined): Recovery {
-    const { metadata } = this.#parts.engine
+    const { metadata } = this.#parts.node
     const partitions = plan.partitions.map((rescue) => {
       const { topic, placement } = metadata.partition(rescue.group)!
       return { ...rescue, topic: topic.name, partition: placement.partition }
@@ -249,7 +259,7 @@ export class UnsafeRecovery {
   }
 
   async #retry<Result>(step: () => Promise<Result>): Promise<Result> {
-    const { clock } = this.#parts.engine
+    const { clock } = this.#parts.node
     const endMs = clock.nowMs() + STEP_MS
     for (;;) {
       try {

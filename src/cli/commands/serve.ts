@@ -98,7 +98,7 @@ async function run(
   // LevelDB has no setting for the mode of its files.
   process.umask(0o077)
   // Imported late, so that other commands do not load the broker's code.
-  const { startBroker } = await import('../../broker/index.ts')
+  const { startBroker } = await import('../../broker/broker.ts')
   // `synod dev` reads this output. As the parent of all brokers, it can kill even one that hangs.
   const kill = (id: string) => output.line(JSON.stringify({ kill: id }))
   const dev = devRestart === undefined ? undefined : { restartAfterMs: Number(devRestart) || undefined, kill }

@@ -1,3 +1,4 @@
+import { SynodError } from '../../base/errors.ts'
 import { hostname, userInfo } from 'node:os'
 import type { Command } from 'commander'
 import { loadConfig } from '../../broker/config/config.ts'
@@ -26,7 +27,7 @@ export function addCommand(program: Command, output: Output): void {
 async function recover(options: Options, flags: ConfigFlags, output: Output): Promise<void> {
   const isDryRun = options.yesLoseData !== true
   // Imported late, so that other commands do not load the broker's code.
-  const { recoverUnsafely, SynodError } = await import('../../broker/index.ts')
+  const { recoverUnsafely } = await import('../../broker/broker.ts')
   try {
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
     const by = `${userInfo().username}@${hostname()}`

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events'
 import type { Clock } from '../../base/time/clock.ts'
 import { PauseDetector } from '../../base/time/pause-detector.ts'
 import { Ticker } from '../../base/time/ticker.ts'
-import type { BrokerId, StoreId } from '../../base/ids.ts'
+import { storeId, type BrokerId, type StoreId } from '../../base/ids.ts'
 import type { ClusterTime } from '../../consensus/detector/cluster-time.ts'
 import type { Detector } from '../../consensus/detector/detector.ts'
 import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
@@ -10,6 +10,7 @@ import { SlowDisk } from '../../consensus/detector/slow-disk.ts'
 import type { StorageLossDetector } from '../../consensus/detector/storage-loss-detector.ts'
 import { isFitToLead, isSamePeer, isSameSelf, type LinkView } from '../../consensus/paxos/link-view.ts'
 import type { StoreUsage } from '../storage/log-store.ts'
+import type { Placements } from './group-kind.ts'
 import type { Registry } from './registry.ts'
 
 export interface HeartbeatOptions {
@@ -62,6 +63,7 @@ export class Heartbeats {
     return this.#view
   }
 
+  /** The failure detector does not suspect the peer. False for this broker itself. */
   isAlive(broker: BrokerId): boolean {
     return this.#view?.peers.get(broker)?.alive ?? false
   }
@@ -94,11 +96,11 @@ export class Heartbeats {
   }
 
   /** The peer is alive, is not fenced, and has named this store. A peer that has named none may run on any store. */
-  isVoting(broker: BrokerId, registered: StoreId | undefined): boolean {
+  votesWith(broker: BrokerId, expected: StoreId | undefined): boolean {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
     if (store === undefined || this.#options.lossDetector.givenUp.has(store.storeId)) return false
-    return !store.isFenced && (registered === undefined || registered === store.storeId)
+    return !store.isFenced && (expected === undefined || expected === store.storeId)
   }
 
   /** Whether the peer may run on a store that was given up. Such a store's log must never reach the replicas here. */
@@ -245,6 +247,38 @@ export class Heartbeats {
     this.#view = detector.view
     registry.linksChanged(this.#view, changedBrokers(before, this.#view))
     this.events.emit('change', this.#view)
+  }
+}
+
+/**
+ * What a member can do now, judged by its heartbeats and by the metadata. This broker itself always counts as voting.
+ * `Routes.reaches` says whether a call can get to a broker.
+ */
+export class Peers {
+  readonly #self: BrokerId
+  readonly #heartbeats: Heartbeats
+  readonly #metadata: Placements
+
+  constructor(self: BrokerId, heartbeats: Heartbeats, metadata: Placements) {
+    this.#self = self
+    this.#heartbeats = heartbeats
+    this.#metadata = metadata
+  }
+
+  /** It is alive and not fenced. A broker on a new store counts, because it is about to get its votes back. */
+  readonly isVoting = (broker: BrokerId): boolean =>
+    broker === this.#self || this.#heartbeats.votesWith(broker, this.#metadata.presentStore(broker))
+
+  /** Like `isVoting`, but only on its registered store, which is the one that votes in a new partition. */
+  readonly isVotingAsRegistered = (broker: BrokerId): boolean => {
+    const member = this.#metadata.broker(broker)
+    return broker === this.#self || this.#heartbeats.votesWith(broker, member && storeId(member.store))
+  }
+
+  /** The registered store of this member is being replaced, or was given up. */
+  readonly isStoreLost = (broker: BrokerId): boolean => {
+    const { store, pendingStore } = this.#metadata.broker(broker)!
+    return pendingStore !== undefined || this.#heartbeats.givenUp.has(storeId(store))
   }
 }
 

@@ -1,14 +1,15 @@
 import { SynodError } from '../../base/errors.ts'
+import { unknownFeature } from '../../base/feature-level.ts'
 import type { Logger } from '../../base/observability/logger.ts'
 import { initialState } from '../../consensus/paxos/state.ts'
 import type { RecoveredGroup } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type Replica } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
-import type { PartitionPlacement, Topic } from '../../base/topic.ts'
+import { isInternalTopic, type PartitionPlacement, type Topic } from '../../base/topic.ts'
 import { topicDeleted } from '../errors.ts'
 import type { ReplicaHost } from '../replica/replica-host.ts'
-import type { GroupKind, GroupStart, Placements, StoredGroup } from './group-kind.ts'
+import type { GroupKind, GroupStart, InternalTopic, Placements, StoredGroup } from './group-kind.ts'
 import type { Registry } from './registry.ts'
 import { emptyGroup, loadGroup } from './stored-group.ts'
 
@@ -18,7 +19,6 @@ interface HostingOptions {
   readonly host: ReplicaHost
   readonly metadata: Placements
   readonly logger: Logger
-  kindOf(topic: Topic): GroupKind
 }
 
 /**
@@ -33,10 +33,29 @@ export class Hosting {
   /** Groups that the store holds and that have not been started. */
   readonly #stored = new Map<GroupId, StoredGroup>()
   readonly #deletions = new Set<Promise<void>>()
+  readonly #kinds = new Map<string, GroupKind>()
+  #defaultKind: GroupKind | undefined
   #isMetadataCurrent = false
 
   constructor(options: HostingOptions) {
     this.#options = options
+  }
+
+  /** Decides what the partitions of one internal topic run. Call it before `load`. */
+  addKind(kind: GroupKind & Pick<InternalTopic, 'name'>): void {
+    this.#kinds.set(kind.name, kind)
+  }
+
+  /** Decides what the partitions of the users' topics run. Call it before `load`. */
+  setDefaultKind(kind: GroupKind): void {
+    this.#defaultKind = kind
+  }
+
+  /** Errors: IncompatibleVersionError for an internal topic of a newer version. */
+  kindOf({ name }: Topic): GroupKind {
+    const kind = isInternalTopic(name) ? this.#kinds.get(name) : this.#defaultKind
+    if (kind === undefined) throw unknownFeature(`the internal topic ${name}`)
+    return kind
   }
 
   /** Loads the partitions that recovery found. `topicOf` is called only for those with a long log to replay. */
@@ -45,12 +64,12 @@ export class Hosting {
     topicOf: (group: GroupId) => Topic | undefined,
     isStopped: () => boolean,
   ): Promise<void> {
-    const { host, kindOf } = this.#options
+    const { host } = this.#options
     for (const found of groups) {
       if (isStopped()) return
       const machine = () => {
         const topic = topicOf(found.group)
-        return topic && kindOf(topic).replayMachine?.(topic.config)
+        return topic && this.kindOf(topic).replayMachine?.(topic.config)
       }
       this.#stored.set(found.group, await loadGroup(host.store, found, { machine, isStopped }))
     }
@@ -209,7 +228,7 @@ export class Hosting {
   }
 
   #start(topic: Topic, placement: PartitionPlacement, stored: StoredGroup): void {
-    const { self, host, registry, kindOf } = this.#options
+    const { self, host, registry } = this.#options
     const { group } = placement
     const start: GroupStart = {
       ...stored,
@@ -217,7 +236,7 @@ export class Hosting {
       host,
       onLeaderChange: () => registry.leaderChanges.wake(group),
     }
-    registry.add(kindOf(topic).open(start, topic.config))
+    registry.add(this.kindOf(topic).open(start, topic.config))
     this.#setLearners(placement)
   }
 

@@ -1,12 +1,15 @@
 import { SynodError } from '../../base/errors.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest, type Transport } from '../transport/transport.ts'
-import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../base/ids.ts'
 import { invariant } from '../../base/invariant.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
 import { LinkShares } from './link-shares.ts'
 import { passOn, RELAY, sendRelayed } from './relay.ts'
 import { Routes, type Route } from './routes.ts'
+
+/** Without a group, the call is about the whole broker. */
+type AskContext = Omit<CallContext, 'group'> & { readonly group?: GroupId }
 
 /** All calls that this broker can make and serve. It runs a call at a given broker; `Router` chooses the broker. */
 export class CallTable {
@@ -52,6 +55,38 @@ export class CallTable {
       // The call did run, so an unreadable reply must not look like a rejection.
       throw new PeerLost(`The reply of broker ${broker} is malformed.`, { cause })
     }
+  }
+
+  /**
+   * The replies of those brokers that can be reached, respond in time, and do not reject the call, as one of an older
+   * version does. Any other error is a bug in this broker, and is thrown.
+   */
+  async askAll<Request, Reply>(
+    brokers: Iterable<BrokerId>,
+    call: Call<Request, Reply>,
+    request: Request,
+    context: AskContext,
+  ): Promise<Map<BrokerId, Reply>> {
+    const ask = async (broker: BrokerId): Promise<[BrokerId, Reply][]> => {
+      if (!this.routes.reaches(broker)) return []
+      try {
+        return [[broker, await this.at(broker, call, request, { group: CONTROLLER_GROUP, ...context })]]
+      } catch (error) {
+        if (!isCallFailure(error)) throw error
+        return []
+      }
+    }
+    return new Map((await Promise.all(Array.from(brokers, ask))).flat())
+  }
+
+  /** Like `askAll` for one broker. */
+  async ask<Request, Reply>(
+    broker: BrokerId,
+    call: Call<Request, Reply>,
+    request: Request,
+    context: AskContext,
+  ): Promise<Reply | undefined> {
+    return (await this.askAll([broker], call, request, context)).get(broker)
   }
 
   #send(route: Route, request: PeerRequest, context: CallContext): Promise<Uint8Array> {
@@ -101,4 +136,9 @@ export class CallTable {
     const topic = this.#metadata.partition(group)?.topic
     return topic === undefined ? undefined : `'${topic.name}' (${topic.id})`
   }
+}
+
+/** Whether the error is one with which any call can end. */
+export function isCallFailure(error: unknown): boolean {
+  return error instanceof PeerLost || error instanceof PeerUnreachable || error instanceof SynodError
 }

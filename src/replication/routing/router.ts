@@ -8,6 +8,7 @@ import { leaderless, replyLost } from '../errors.ts'
 import type { CallTable } from './call-table.ts'
 import { withAbort, type Call, type CallEffect } from './call.ts'
 import type { Placements } from '../hosting/group-kind.ts'
+import type { Peers } from '../hosting/heartbeats.ts'
 import type { Registry } from '../hosting/registry.ts'
 import type { Route, Routes } from './routes.ts'
 import { AppendSequencer, type Ticket } from './append-sequencer.ts'
@@ -77,7 +78,7 @@ export class Router {
   readonly #registry: Registry
   readonly #metadata: Pick<Placements, 'partition'>
   readonly #clock: Clock
-  readonly #isAlive: (broker: BrokerId) => boolean
+  readonly #peers: Pick<Peers, 'isVoting'>
   readonly #hints = new Map<GroupId, BrokerId>()
   /** One per route, aborted when the route seems broken: a network partition does not close TCP connections. */
   readonly #aborts = new Map<Route, AbortController>()
@@ -88,7 +89,7 @@ export class Router {
     registry: Registry
     metadata: Pick<Placements, 'partition'>
     clock: Clock
-    isAlive: (broker: BrokerId) => boolean
+    peers: Pick<Peers, 'isVoting'>
   }) {
     this.calls = options.calls
     this.#self = options.calls.self
@@ -96,7 +97,7 @@ export class Router {
     this.#registry = options.registry
     this.#metadata = options.metadata
     this.#clock = options.clock
-    this.#isAlive = options.isAlive
+    this.#peers = options.peers
   }
 
   /**
@@ -105,7 +106,8 @@ export class Router {
    */
   linksChanged(): void {
     for (const [route, abort] of this.#aborts) {
-      if (route.relays.length === 0 ? this.#isAlive(route.to) : this.#routes.to(route.to) === route) continue
+      const { to, relays } = route
+      if (relays.length === 0 ? this.#peers.isVoting(to) : this.#routes.to(to) === route) continue
       this.#aborts.delete(route)
       abort.abort()
     }
@@ -147,7 +149,7 @@ export class Router {
   }
 
   #reaches(broker: BrokerId): boolean {
-    return broker === this.#self || this.#isAlive(broker) || this.#routes.isRelayed(broker)
+    return broker === this.#self || this.#peers.isVoting(broker) || this.#routes.isRelayed(broker)
   }
 
   /** Ignores hints that name this broker: it is not a voter, so it cannot lead. */

@@ -1,3 +1,4 @@
+import type { Traffic } from '../../base/observability/traffic.ts'
 import { isTransient } from '../../base/errors.ts'
 import { sleep } from '../../base/time/clock.ts'
 import type { Fetched, FetchRequest, GroupRef, Settled, Settlement } from './port/groups.ts'
@@ -65,11 +66,13 @@ function defineCalls(shards: ShardRouter) {
 export class Deliveries {
   readonly #shards: ShardRouter
   readonly #host: CoordinatorHost
+  readonly #traffic: Traffic
   readonly #calls: ReturnType<typeof defineCalls>
   readonly #inboxes = new Map<GroupId, Inbox>()
   #isStopped = false
 
-  constructor(shards: ShardRouter, host: CoordinatorHost) {
+  constructor(shards: ShardRouter, host: CoordinatorHost, traffic: Traffic) {
+    this.#traffic = traffic
     this.#shards = shards
     this.#host = host
     this.#calls = defineCalls(shards)
@@ -111,7 +114,10 @@ export class Deliveries {
       if (settle.length > 0 && fetch.reply !== undefined) return nothing(fetch.reply)
       throw error
     })
-    return unlessAborted(fetch, attempts)
+    const fetched = await unlessAborted(fetch, attempts)
+    const bytes = fetched.records.reduce((sum, { batch }) => sum + batch.byteLength / batch.recordCount, 0)
+    if (bytes > 0) this.#traffic.read(ref.topic.name, fetched.records.length, Math.round(bytes))
+    return fetched
   }
 
   /** Waiting fetches resolve without records. */

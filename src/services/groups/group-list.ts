@@ -33,7 +33,7 @@ export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise
   const summaries = shards.define('groups.summaries', 'read-only', summarizeGroups)
   const list = async (query: GroupQuery): Promise<GroupPage> => {
     const { topic, ...rest } = query
-    const all = await shards.all()
+    const all = await shards.writable()
     let failures = 0
     const skip = (error: unknown): never[] => {
       if (!isTransient(error, 'read') || ++failures === all.length) throw error

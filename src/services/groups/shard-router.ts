@@ -31,6 +31,7 @@ interface Parts {
   readonly shardTopic: ShardTopic
   readonly topics: ConsumedTopics
   readonly coordinators: Coordinators
+  readonly requireWritable: () => void
 }
 
 /** Finds the shard of a group, and runs calls at its coordinator. It never creates the internal topic. */
@@ -64,10 +65,16 @@ export class ShardRouter {
     return (await topics.byName(shardTopic.name))?.partitions ?? []
   }
 
+  /** Like `all`, for a client. Even a fetch writes to the log of its shard. Error: 'no-quorum' if this broker must not write. */
+  writable(): Promise<readonly PartitionPlacement[]> {
+    this.#parts.requireWritable()
+    return this.all()
+  }
+
   /** Errors: 'topic-deleted'; 'group-not-found' if there are no shards yet. */
   async shardOf(ref: GroupRef): Promise<PartitionPlacement> {
     const { topic } = ref
-    const shards = await this.all()
+    const shards = await this.writable()
     if (this.#parts.metadata.groupStatus(topic.partitions[0]!.group) === 'deleted')
       throw topicDeleted(topic.name)
     if (shards.length === 0) throw groupNotFound(groupKey(ref), false)

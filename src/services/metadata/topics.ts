@@ -20,12 +20,18 @@ import type { MetadataGroup } from './machine/metadata-group.ts'
 export class TopicDirectory {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
+  readonly #requireWritable: () => void
   readonly #creating = new Map<string, Promise<{ readonly topic: Topic; readonly created: boolean }>>()
   readonly #watchers = new Map<string, Set<(topic: Topic) => void>>()
 
-  constructor(group: MetadataGroup, calls: ControllerCalls) {
+  constructor(group: MetadataGroup, calls: ControllerCalls, requireWritable: () => void) {
     this.#group = group
     this.#calls = calls
+    this.#requireWritable = requireWritable
+    group.events.on('change', (event) => {
+      if (event.kind !== 'partitions-created' && event.kind !== 'topic-altered') return
+      for (const listener of this.#watchers.get(event.topic.name) ?? []) listener(event.topic)
+    })
   }
 
   /**
@@ -53,11 +59,6 @@ export class TopicDirectory {
     }
   }
 
-  /** This broker has applied a change of the topic's settings or partition count. */
-  changed(topic: Topic): void {
-    for (const listener of this.#watchers.get(topic.name) ?? []) listener(topic)
-  }
-
   list(query: TopicQuery): readonly Topic[] {
     return this.#group.metadata.listTopics(query)
   }
@@ -72,6 +73,7 @@ export class TopicDirectory {
     spec: TopicSpec,
     by?: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+    this.#requireWritable()
     rejectInternalTopic(name)
     const isPlain =
       spec.partitions === undefined &&

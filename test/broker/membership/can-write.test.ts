@@ -48,9 +48,9 @@ test('a broker with a full disk can write as long as it reaches one that has roo
 test('a stalled disk does not count for the majority, and neither do unknown links', async (t) => {
   const cluster = await TestCluster.start(t)
   await untilWritable(cluster, [1, 2, 3])
-  const { id: self, control, engine } = cluster.broker(1)
+  const { id: self, control, node } = cluster.broker(1)
   const replica = { self, configuration: control.group.replica.paxos.configuration }
-  const view = { ...engine.heartbeats.view!, selfStalled: true }
+  const view = { ...node.heartbeats.view!, selfStalled: true }
   assert.equal(writeObstacle({ ...replica, view }), undefined)
   const peers = new Map([...view.peers].map(([id, peer]) => [id, { ...peer, stalled: id === 2 }]))
   assert.match(writeObstacle({ ...replica, view: { ...view, peers } })!, /broker 2 has a stalled disk/)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 
 function led(cluster: TestCluster, id: number): number {
-  return cluster.broker(id).engine.registry.led().length
+  return cluster.broker(id).node.registry.led().length
 }
 
 test('a stopping broker transfers its leaderships evenly, without elections', async (t) => {

@@ -81,7 +81,7 @@ test('wiped brokers form no new cluster beside one that holds data, and do not v
   for (const id of [1, 2]) {
     const broker = cluster.broker(id)
     assert.equal(broker.store.identity.clusterId, cluster.broker(3).store.identity.clusterId)
-    const { isVoter, commit } = broker.engine.registry.replica(CONTROLLER_GROUP)!.paxos
+    const { isVoter, commit } = broker.node.registry.replica(CONTROLLER_GROUP)!.paxos
     assert.equal(isVoter, false)
     assert.ok(commit <= cluster.broker(3).control.group.replica.paxos.commit)
     assert.equal(broker.composition.ports.cluster.health().ready, false)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DuplicateIdDetector } from '../../../src/broker/monitors/duplicate-id-detector.ts'
+import { DuplicateIdDetector } from '../../../src/broker/membership/registration.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const DIAL_MS = 250

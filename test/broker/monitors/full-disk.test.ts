@@ -7,7 +7,7 @@ const FULL = { freeBytes: 10, full: true }
 const ROOM = { freeBytes: 2 ** 40, full: false }
 
 function led(cluster: TestCluster, id: number): number {
-  return cluster.broker(id).engine.registry.led().length
+  return cluster.broker(id).node.registry.led().length
 }
 
 function busiestOf(cluster: TestCluster): number {
@@ -41,16 +41,14 @@ test('a broker without room is handed nothing, and leads again when there is roo
   const [full, other] = cluster.others(leader) as [number, number]
   cluster.broker(full).space = FULL
   await cluster.until(() =>
-    assert.equal(cluster.broker(leader).engine.heartbeats.mayLead(cluster.broker(full).id), false),
+    assert.equal(cluster.broker(leader).node.heartbeats.mayLead(cluster.broker(full).id), false),
   )
   const { admin } = cluster.services(leader)
   await cluster.refused(admin.moveLeader(topic, 0, cluster.broker(full).id), 'not-enough-in-sync')
   await cluster.finish(admin.moveLeader(topic, 0, cluster.broker(other).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), other))
   cluster.broker(full).space = ROOM
-  await cluster.until(() =>
-    assert.ok(cluster.broker(other).engine.heartbeats.mayLead(cluster.broker(full).id)),
-  )
+  await cluster.until(() => assert.ok(cluster.broker(other).node.heartbeats.mayLead(cluster.broker(full).id)))
   await cluster.finish(admin.moveLeader(topic, 0, cluster.broker(full).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), full))
 })

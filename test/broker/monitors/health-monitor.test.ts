@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { takeCensus } from '../../../src/broker/monitors/partition-census.ts'
+import { takeCensus } from '../../../src/broker/monitors/health-monitor.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { withTopic } from '../../replication/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -18,7 +18,7 @@ async function expectLog(cluster: TestCluster, id: number, about: RegExp, ...lin
 }
 
 function censusAt(cluster: TestCluster, id: number): number[] {
-  const census = takeCensus(cluster.broker(id).engine)
+  const census = takeCensus(cluster.broker(id).node)
   const { withoutLeader, underReplicated, belowMinInSync, unknownReplicaCount } = census
   return [withoutLeader.length, underReplicated.length, belowMinInSync.length, unknownReplicaCount]
 }

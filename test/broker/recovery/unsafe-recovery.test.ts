@@ -134,7 +134,7 @@ test('an interrupted recovery is completed by the next one', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const hit = await topicOn(cluster, 'hit', 2, 4, 5)
   for (const id of [4, 5]) await cluster.kill(id)
-  const { calls } = cluster.services(1)
+  const { controller: calls } = cluster.services(1)
   const change = calls.change.bind(calls)
   calls.change = async (request) => {
     const isHit =
@@ -154,7 +154,7 @@ for (const unremoved of [4, 5]) {
     const cluster = await TestCluster.start(t, { size: 5 })
     const hit = await topicOn(cluster, 'hit', 2, 4, 5)
     for (const id of [4, 5]) await cluster.kill(id)
-    const { calls } = cluster.services(1)
+    const { controller: calls } = cluster.services(1)
     const change = calls.change.bind(calls)
     calls.change = async (request) => {
       const wish = request.kind === 'startOperation' ? request.wish : undefined

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { findWorkingCluster } from '../../../src/broker/recovery/working-cluster.ts'
+import { findWorkingCluster } from '../../../src/broker/open-store.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 
 function find(clusterId: string, hasController: boolean): Promise<boolean> {

@@ -139,13 +139,13 @@ test('Keeps quick elections apart, and keeps the last one when the ring and the 
     starts,
   )
 
-  for (const { engine } of cluster.brokers) engine.host.tracer!.archivedCount += ARCHIVED_EVENTS_MAX
+  for (const { node } of cluster.brokers) node.host.tracer!.archivedCount += ARCHIVED_EVENTS_MAX
   await transfer()
   await transfer()
   const start = await transfer()
   await append(cluster, topic, 1)
-  for (const { engine } of cluster.brokers)
-    for (let count = 0; count < RING_EVENTS; count++) engine.host.tracer!.ring.add([], 0)
+  for (const { node } of cluster.brokers)
+    for (let count = 0; count < RING_EVENTS; count++) node.host.tracer!.ring.add([], 0)
   const episodes = await history(cluster, 1, topic, 1)
   assert.deepEqual(
     episodes.map(({ kind }) => kind),
@@ -158,9 +158,9 @@ test('Samples a watched partition, although other partitions have used up the bu
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   await cluster.pass(4_000)
-  for (const { engine } of cluster.brokers) {
-    t.mock.method(engine.host.tracer!, 'hasBudget', () => false)
-    t.mock.method(engine.host.tracer!, 'spend', () => false)
+  for (const { node } of cluster.brokers) {
+    t.mock.method(node.host.tracer!, 'hasBudget', () => false)
+    t.mock.method(node.host.tracer!, 'spend', () => false)
   }
   await append(cluster, topic, 1)
   await cluster.pass(200)

@@ -40,7 +40,7 @@ test('bug 2: bit flips in a different entry on every broker lose no data', async
   for (const id of cluster.ids) {
     const { damagedCount } = await cluster.finish(cluster.broker(id).store.scrub(Infinity))
     assert.equal(damagedCount, 1)
-    await cluster.until(() => assert.equal(cluster.broker(id).engine.registry.repairedCount, 1))
+    await cluster.until(() => assert.equal(cluster.broker(id).node.registry.repairedCount, 1))
   }
   await assertStored(fixture, values)
 })

@@ -66,7 +66,7 @@ test('bug 3: a broker restored from an old backup does not vote, and the others 
   cluster.putBack(old, copy)
   const forgetful = await cluster.open(old)
   await cluster.until(() =>
-    assert.match(forgetful.engine.voteEligibility.reason ?? '', /has lost writes that it had confirmed/),
+    assert.match(forgetful.node.voteEligibility.reason ?? '', /has lost writes that it had confirmed/),
   )
   await cluster.refused(cluster.append(leader, topic, 'without a majority'), 'no-quorum', {
     withinMs: 15_000,
@@ -79,7 +79,7 @@ test('bug 3: a broker restored from an old backup does not vote, and the others 
     'only two have it',
     'after it',
   ])
-  assert.equal(forgetful.isReady && forgetful.engine.voteEligibility.reason === undefined, false)
+  assert.equal(forgetful.isReady && forgetful.node.voteEligibility.reason === undefined, false)
 })
 
 test('bug 3: a cluster restarts normally after all brokers are killed at once', async (t) => {
@@ -89,7 +89,7 @@ test('bug 3: a cluster restarts normally after all brokers are killed at once', 
   await cutPower(fixture)
   await cluster.finish(cluster.append(leader, topic, 'b'), { withinMs: 15_000 })
   await assertStored(fixture, ['a', 'b'])
-  for (const { engine } of cluster.brokers) assert.equal(engine.voteEligibility.reason, undefined)
+  for (const { node } of cluster.brokers) assert.equal(node.voteEligibility.reason, undefined)
 })
 
 test('bug 3: a wiped broker catches up, and votes only in a configuration that names its new store', async (t) => {
@@ -108,7 +108,7 @@ test('bug 3: a wiped broker catches up, and votes only in a configuration that n
   await cluster.refused(cluster.append(leader, topic, 'c'), 'no-quorum', { withinMs: 15_000 })
   assert.equal(fresh.control.group.replica.paxos.isVoter, false)
   assert.match(
-    fresh.engine.voteEligibility.reason ?? '',
+    fresh.node.voteEligibility.reason ?? '',
     /^$|takes part in no vote until its store is replaced/,
   )
   await cluster.open(other)
@@ -117,7 +117,7 @@ test('bug 3: a wiped broker catches up, and votes only in a configuration that n
     assert.ok(configuration.number > 1)
     assert.ok(configuration.voters.some(({ broker, store }) => broker === fresh.id && store === storeId))
     assert.equal(fresh.partition(group)?.replica.paxos.isVoter, true)
-    assert.equal(fresh.engine.voteEligibility.reason, undefined)
+    assert.equal(fresh.node.voteEligibility.reason, undefined)
   })
   assert.equal(fresh.partition(group)?.highWatermark, 2)
   await cluster.kill(other)

@@ -3,7 +3,6 @@ import { z } from 'zod'
 import type { TopicDirectory } from '../../../src/services/metadata/topics.ts'
 import type { InternalTopic } from '../../../src/replication/hosting/group-kind.ts'
 import { MachineGroup } from '../../../src/replication/hosting/machine-group.ts'
-import type { Registry } from '../../../src/replication/hosting/registry.ts'
 import {
   ENTRY_KIND,
   type Entry,
@@ -11,7 +10,7 @@ import {
   type StateMachine,
 } from '../../../src/replication/replica/state-machine.ts'
 import { json } from '../../../src/replication/routing/call.ts'
-import type { Router } from '../../../src/replication/routing/router.ts'
+import type { Node, RunningService } from '../../../src/replication/node.ts'
 import { unknownFeature } from '../../../src/base/feature-level.ts'
 
 const encode = (value: number) => Buffer.from(String(value))
@@ -55,10 +54,14 @@ export const COUNTER_TOPIC: InternalTopic = {
   open: (start) => new CounterGroup(start, new Counter(), { checkpointEntries: 5 }),
 }
 
-export function counterService(
-  { router, registry }: { router: Router; registry: Registry },
-  directory: TopicDirectory,
-) {
+/** Both calls work at any broker, and resolve with the total. */
+export interface CounterPort {
+  add(amount: number): Promise<number>
+  get(): Promise<number>
+}
+
+export function counterService({ hosting, router, registry }: Node) {
+  hosting.addKind(COUNTER_TOPIC)
   const add = router.calls.define({
     name: 'counter.add',
     request: json(z.int()),
@@ -81,10 +84,12 @@ export function counterService(
       return machine.total
     },
   })
-  const placement = async () => (await directory.internal(COUNTER_TOPIC)).partitions[0]!
-  // Both work at any broker, and resolve with the total.
-  return {
-    add: async (amount: number) => router.atLeader(await placement(), add, amount, 5_000),
-    get: async () => router.atLeader(await placement(), get, undefined, 5_000),
+  return ({ directory }: { readonly directory: TopicDirectory }) => {
+    const placement = async () => (await directory.internal(COUNTER_TOPIC)).partitions[0]!
+    const counter: CounterPort = {
+      add: async (amount) => router.atLeader(await placement(), add, amount, 5_000),
+      get: async () => router.atLeader(await placement(), get, undefined, 5_000),
+    }
+    return { ports: { counter }, provides: {} } satisfies RunningService
   }
 }

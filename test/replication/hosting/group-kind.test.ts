@@ -1,21 +1,24 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { BY_OPERATOR } from '../../services/access/open-access.ts'
-import { groupKinds, INTERNAL_TOPICS } from '../../../src/broker/group-kinds.ts'
+import { SERVICES } from '../../../src/broker/services.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
-import { COUNTER_TOPIC, CounterGroup, counterService } from './counter.ts'
+import { COUNTER_TOPIC, CounterGroup, counterService, type CounterPort } from './counter.ts'
 
-INTERNAL_TOPICS.push(COUNTER_TOPIC)
+// This is the one line that a real service adds to the list.
+;(SERVICES as unknown[]).push(counterService)
 
 async function withCounter(t: TestContext, options?: ClusterOptions) {
   const cluster = await TestCluster.start(t, options)
-  const services = cluster.brokers.map((broker) => counterService(broker.engine, broker.services.directory))
+  const services = cluster.brokers.map(
+    ({ composition }) => Reflect.get(composition.ports, 'counter') as CounterPort,
+  )
   const add = (id: number) => cluster.finish(services[id - 1]!.add(1))
   const topic = await cluster.finish(cluster.services(1).directory.internal(COUNTER_TOPIC))
   const { group, replicas } = topic.partitions[0]!
-  const hosted = (id: number) => cluster.broker(id).engine.registry.get(group, CounterGroup)
+  const hosted = (id: number) => cluster.broker(id).node.registry.get(group, CounterGroup)
   const reaches = (id: number, total: number) =>
     cluster.until(() => assert.equal(hosted(id)?.machine.total, total))
   return { cluster, services, topic, replicas, add, hosted, reaches }
@@ -79,10 +82,10 @@ test('an internal topic needs its feature level, and an unknown one is never tak
   )
   assert.match(error.message, /internal topic _synod.counter needs feature level 2/)
   // A new cluster is about to raise its level, so the client gets an error that it retries.
-  t.mock.getter(cluster.broker(1).engine.metadata, 'awaitedFounders', () => [3])
+  t.mock.getter(cluster.broker(1).node.metadata, 'awaitedFounders', () => [3])
   await cluster.refused(cluster.services(1).directory.internal(COUNTER_TOPIC), 'no-leader')
   const unknown = { ...(await cluster.topic()), name: '_synod.newer' }
-  assert.throws(() => groupKinds(cluster.broker(1).engine)(unknown), /_synod.newer.*upgrade this broker/)
+  assert.throws(() => cluster.broker(1).node.hosting.kindOf(unknown), /_synod.newer.*upgrade this broker/)
 })
 
 test('an internal topic shrinks and grows with the cluster', async (t) => {
@@ -90,7 +93,7 @@ test('an internal topic shrinks and grows with the cluster', async (t) => {
   const { operations } = cluster.services(1)
   const isOn = (...ids: number[]) =>
     cluster.until(() => {
-      const { metadata } = cluster.broker(1).engine
+      const { metadata } = cluster.broker(1).node
       assert.deepEqual(new Set(metadata.topic(topic.name)!.partitions[0]!.replicas), new Set(ids))
       assert.deepEqual(
         operations.list().filter(({ state }) => state !== 'done'),
@@ -120,7 +123,7 @@ test('brokers that ask for different numbers of partitions get the same internal
 test('an internal topic grows onto another broker if its new broker dies', async (t) => {
   const { cluster, topic } = await withCounter(t)
   const { operations } = cluster.services(1)
-  const { metadata } = cluster.broker(1).engine
+  const { metadata } = cluster.broker(1).node
   const placement = () => metadata.topic(topic.name)!.partitions[0]!
   for (const id of [3, 2]) {
     await cluster.finish(operations.drain(brokerId(id)))

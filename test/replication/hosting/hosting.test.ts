@@ -101,9 +101,9 @@ test('a broker whose store lost a partition that was placed here does not start'
   const { cluster, topic } = await withTopic(t, { size: 1 })
   const { group } = topic.partitions[0]!
   const broker = cluster.broker(1)
-  broker.engine.registry.remove(group)
+  broker.node.registry.remove(group)
   assert.throws(
-    () => broker.composition.hosting.openAll([topic]),
+    () => broker.composition.node.hosting.openAll([topic]),
     new RegExp(`nothing of group ${group}, which`),
   )
 })

@@ -26,7 +26,7 @@ test('the leader rejects a call if the sender maps the group to another topic', 
   const { cluster, topic, leader, follower } = await withTopic(t)
   for (const difference of [{ id: topicId('t99') }, { name: 'invoices' }]) {
     const other = { topic: { ...topic, ...difference }, placement: topic.partitions[0]! }
-    t.mock.method(cluster.broker(follower).engine.metadata, 'partition', () => other)
+    t.mock.method(cluster.broker(follower).node.metadata, 'partition', () => other)
     const error = await cluster.refused(cluster.append(follower, other.topic, 'a'), 'internal')
     assert.match(error.message, /group 1 belongs to topic 'orders' \(t1\) there/)
     await cluster.refused(
@@ -61,7 +61,7 @@ test('unknown and malformed calls are rejected', async (t) => {
   }))
     await cluster.refused(broker.serve(kind, GROUP, value, Buffer.from('nonsense')), 'malformed-request')
   const short = { kind: 'append', group: topic.partitions[0]!.group, body: Buffer.of(0) }
-  await cluster.refused(broker.engine.router.calls.serve(short, 1_000), 'malformed-request')
+  await cluster.refused(broker.node.router.calls.serve(short, 1_000), 'malformed-request')
 })
 
 test('an unreadable reply to an append means that the outcome is unknown', async (t) => {
@@ -74,7 +74,7 @@ test("the leader does not write its time into the transport's buffer", async (t)
   const { cluster, leader, topic } = await withTopic(t)
   const sent = Buffer.concat([encodeBody(json(), ACKS), batch()])
   const request = { kind: 'append', group: topic.partitions[0]!.group, body: Buffer.from(sent) }
-  await cluster.finish(cluster.broker(leader).engine.router.calls.serve(request, 1_000))
+  await cluster.finish(cluster.broker(leader).node.router.calls.serve(request, 1_000))
   assert.deepEqual(request.body, sent)
 })
 
@@ -97,7 +97,7 @@ test('calls follow a partition that moves away from all of its replicas while th
   const source = cluster.broker(from)
   await cluster.finish(source.services.operations.moveReplicas(topic, 0, cluster.others(from).map(brokerId)))
   await cluster.until(() => assert.equal(source.partition(group)?.replica.paxos.configuration.number, 2))
-  assert.deepEqual(source.engine.metadata.partition(group)?.placement.replicas, [from])
+  assert.deepEqual(source.node.metadata.partition(group)?.placement.replicas, [from])
 
   const read = cluster.read(from, topic, { freshness: { consistency: 'local', afterOffset: 17 } })
   const append = cluster.append(from, topic, 'a')

@@ -73,7 +73,7 @@ test('a reader polls while there is no room for its wait', async (t) => {
 
 test('a caller that fills its share of a link leaves room for other callers and for the controller', async (t) => {
   const { cluster, topic, remote } = await withoutReplica(t)
-  const { log, calls } = cluster.services(remote)
+  const { log, controller: calls } = cluster.services(remote)
   const flood = Array.from({ length: OUTSTANDING_REQUESTS_MAX }, () =>
     log.read({ ...readAll(topic), holder: key('flood') }).then(
       () => 'read',

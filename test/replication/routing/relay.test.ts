@@ -115,7 +115,7 @@ test('appends keep their order when the direct link returns, and then use it', a
   }
   const slow = cluster.append(entry, topic, 'b')
   cluster.network.healAll()
-  await cluster.until(() => assert.ok(!cluster.broker(entry).engine.router.calls.routes.hasRelays))
+  await cluster.until(() => assert.ok(!cluster.broker(entry).node.router.calls.routes.hasRelays))
   const seen = watchRequests(cluster)
   await cluster.finish(Promise.all([slow, cluster.append(entry, topic, 'c')]))
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['a', 'b', 'c'])

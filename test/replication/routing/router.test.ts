@@ -57,7 +57,7 @@ function open(
     metadata,
     registry,
     clock,
-    isAlive: (broker) => alive.has(broker),
+    peers: { isVoting: (broker) => alive.has(broker) },
   })
   const call = (changes: CallEffect = 'not-idempotent'): Call<null, string> => ({
     name: 'test',

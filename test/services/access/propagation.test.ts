@@ -12,7 +12,7 @@ async function start(t: TestContext, options?: ClusterOptions) {
   const cluster = await TestCluster.start(t, options)
   const controller = await cluster.until(() => {
     const found = cluster.brokers.find(({ control }) => control.group.isController)
-    assert.ok(found !== undefined && cluster.brokers.every(({ engine }) => engine.metadata.level === 2))
+    assert.ok(found !== undefined && cluster.brokers.every(({ node }) => node.metadata.level === 2))
     return Number(found.id)
   })
   const { access } = cluster.services(controller)
@@ -104,7 +104,7 @@ describe('a revocation', () => {
     const options = { config: { overrides: { checkpointEntries: 2 } } }
     const { cluster, controller, follower, identify, createKey, revoke } = await start(t, options)
     const revoked = await createKey()
-    const away = cluster.broker(follower).engine.metadata.appliedSlot
+    const away = cluster.broker(follower).node.metadata.appliedSlot
     await cluster.kill(follower)
     await revoke(revoked.value.id)
     let kept = await createKey()

@@ -18,7 +18,7 @@ test('all brokers name the same controller and the same members, with what they 
       const leaderCount = brokers.reduce((sum, broker) => sum + broker.leaderCount, 0)
       assert.equal(leaderCount, 6)
       const own = brokers.find((broker) => broker.id === id)!
-      assert.equal(own.leaderCount, cluster.broker(id).engine.registry.leaderCount)
+      assert.equal(own.leaderCount, cluster.broker(id).node.registry.leaderCount)
     }
   })
 })
@@ -29,7 +29,7 @@ test('a broker without replicas reports the leader counts of all brokers', async
   await cluster.finish(cluster.services(1).directory.create('orders', spec))
   await cluster.until(() =>
     assert.equal(
-      cluster.brokers.reduce((sum, { engine }) => sum + engine.registry.leaderCount, 0),
+      cluster.brokers.reduce((sum, { node }) => sum + node.registry.leaderCount, 0),
       6,
     ),
   )
@@ -37,7 +37,7 @@ test('a broker without replicas reports the leader counts of all brokers', async
     const brokers = await cluster.finish(cluster.services(id).status.describe())
     assert.deepEqual(
       pluck(brokers, 'leaderCount'),
-      cluster.ids.map((each) => cluster.broker(each).engine.registry.leaderCount),
+      cluster.ids.map((each) => cluster.broker(each).node.registry.leaderCount),
     )
   }
 })
@@ -45,7 +45,7 @@ test('a broker without replicas reports the leader counts of all brokers', async
 test('a broker that dies is shown as dead, one that is about to stop as draining', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.kill(3)
-  cluster.broker(2).engine.heartbeats.drain()
+  cluster.broker(2).node.heartbeats.drain()
   await cluster.until(() =>
     assert.deepEqual(pluck(cluster.services(1).status.brokers(), 'state'), ['alive', 'draining', 'dead']),
   )

@@ -24,7 +24,7 @@ test('one of three brokers may stop, but not while another one is shutting down 
     cluster.services(1).groups.create({ topic, name: 'g' }, { mode: 'queue', config: {}, starts: [] }),
   )
   for (const broker of cluster.ids) await expectCheck(cluster, broker, 'true, no-spare, no-spare, 3 no-spare')
-  cluster.broker(3).engine.heartbeats.drain()
+  cluster.broker(3).node.heartbeats.drain()
   await expectCheck(cluster, 2, 'false, stops, stops, 3 stops')
   await cluster.kill(3)
   await expectCheck(cluster, 3, 'true, no-spare, no-spare, 3 no-spare')

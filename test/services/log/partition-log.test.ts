@@ -146,7 +146,7 @@ test('start positions are found: ends, the last records, and the first appended 
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b', 'c']))
   await cluster.pass(1_000)
-  const later = cluster.broker(leader).engine.time.nowMs()
+  const later = cluster.broker(leader).node.time.nowMs()
   await cluster.finish(cluster.append(leader, topic, 'd'))
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 4))
   const resolve = (position: Parameters<ReturnType<typeof cluster.services>['log']['resolve']>[2]) =>

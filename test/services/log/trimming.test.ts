@@ -197,7 +197,7 @@ test('one mark is made at a time, however long its checkpoint takes', async (t) 
     } as const
     await cluster.finish(cluster.append(1, topic, 'value', { idempotency }))
   }
-  const { host } = cluster.broker(cluster.leaderOf(topic)).engine
+  const { host } = cluster.broker(cluster.leaderOf(topic)).node
   // No snapshot starts while the disk is busy.
   const usage = host.store.usage.bind(host.store)
   const busy = t.mock.method(host.store, 'usage', () => ({ ...usage(), pendingBytes: 2 ** 30 }))

@@ -44,7 +44,7 @@ test('brokers whose disk is nearly full get no replicas while there are enough o
   const full = cluster.broker(3)
   full.space = { freeBytes: 10, full: true }
   await cluster.until(() => {
-    for (const { engine } of cluster.brokers) assert.ok(engine.heartbeats.isFull(full.id))
+    for (const { node } of cluster.brokers) assert.ok(node.heartbeats.isFull(full.id))
   })
   const three = await cluster.finish(create(cluster, 'some', { partitions: 8 }))
   for (const { replicas } of three.topic.partitions) assert.ok(!replicas.includes(full.id))
@@ -95,7 +95,7 @@ test('a broker cannot register with a different store', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const [{ membership: _, ...known }] = cluster.broker(1).control.group.metadata.brokers() as [Member]
   const stranger = { ...known, store: 'f'.repeat(32) }
-  const error = await cluster.refused(cluster.services(1).calls.register(stranger), 'internal')
+  const error = await cluster.refused(cluster.services(1).controller.register(stranger), 'internal')
   assert.match(error.hint ?? '', /old data folder/)
 })
 
@@ -103,7 +103,7 @@ test('a broker that moved is known at its new address', async (t) => {
   const cluster = await TestCluster.start(t)
   const [{ membership: _, ...known }] = cluster.broker(1).control.group.metadata.brokers() as [Member]
   const moved = { ...known, publicUrl: 'http://elsewhere' }
-  await cluster.finish(cluster.services(2).calls.register(moved))
+  await cluster.finish(cluster.services(2).controller.register(moved))
   for (const id of cluster.ids)
     await cluster.until(() =>
       assert.equal(cluster.services(id).status.brokers()[0]!.publicUrl, 'http://elsewhere'),

@@ -233,14 +233,14 @@ test('a broker that was away knows what the others decided when it is back', asy
   await cluster.open(away)
   await cluster.allReady()
   assert.deepEqual(await cluster.finish(directory(away).find('orders')), topic)
-  assert.ok(cluster.broker(away).engine.registry.replica(CONTROLLER_GROUP) !== undefined)
+  assert.ok(cluster.broker(away).node.registry.replica(CONTROLLER_GROUP) !== undefined)
 })
 
 test('a change that this broker has not learned in time has an unknown outcome', async (t) => {
   const cluster = await TestCluster.start(t)
   const controller = Number(cluster.services(1).status.controller())
   const asker = cluster.others(controller)[0]!
-  const { registry } = cluster.broker(asker).engine
+  const { registry } = cluster.broker(asker).node
   // The broker still receives responses, but no Paxos messages.
   const receive = registry.receive.bind(registry)
   registry.receive = () => {}

@@ -16,7 +16,7 @@ interface Leader {
 export function shardLeaders({ brokers }: BrokersContext): Leader[] {
   const leaders: Leader[] = []
   for (const broker of brokers.values())
-    for (const shard of broker.process?.composition.engine.registry.partitions() ?? [])
+    for (const shard of broker.process?.composition.node.registry.partitions() ?? [])
       if (shard instanceof Shard && shard.isLeader) leaders.push({ broker, shard })
   return leaders
 }

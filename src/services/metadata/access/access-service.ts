@@ -13,7 +13,7 @@ import { JwtVerifier } from '../../access/jwt/verifier.ts'
 import type { Pool } from '../../../base/pools/pool.ts'
 import type { Logger } from '../../../base/observability/logger.ts'
 import { json, type Call } from '../../../replication/routing/call.ts'
-import { CONTROLLER_GROUP, type BrokerId } from '../../../base/ids.ts'
+import type { BrokerId } from '../../../base/ids.ts'
 import { isLoopbackUrl } from '../../../base/loopback.ts'
 import type { CommandRequest } from '../machine/commands.ts'
 import { StartupGate, type StartupGateOptions } from './startup-gate.ts'
@@ -28,7 +28,6 @@ export interface AccessOptions extends StartupGateOptions {
   readonly log: Logger
   readonly wallMs: () => number
   readonly clusterSecrets: () => readonly Buffer[]
-  readonly isAlive: (broker: BrokerId) => boolean
   /** The setting `insecure`. */
   readonly isInsecure: boolean
 }
@@ -67,6 +66,10 @@ export class AccessService implements Access {
       openTo: () => this.#openTo(),
     })
     this.use = new CredentialUse(clock, options.wallMs)
+    group.events.on('change', ({ kind }) => {
+      // A member that other machines can reach closes a cluster without keys.
+      if (kind === 'access-changed' || kind === 'broker-changed') this.changed()
+    })
     this.#lastUsed = calls.define({
       name: 'keyLastUsed',
       request: json(z.string()),
@@ -175,13 +178,10 @@ export class AccessService implements Access {
   }
 
   async lastUsedAtMs(id: string): Promise<number | undefined> {
-    const { group, calls, isAlive } = this.#options
-    const context = { group: CONTROLLER_GROUP, timeoutMs: LAST_USED_MS }
-    const brokers = group.metadata
-      .brokers()
-      .filter((broker) => broker.id === calls.self || isAlive(broker.id))
-    const times = brokers.map((broker) => calls.at(broker.id, this.#lastUsed, id, context).catch(() => 0))
-    return Math.max(0, ...(await Promise.all(times))) || undefined
+    const { group, calls } = this.#options
+    const brokers = group.metadata.brokers().map((broker) => broker.id)
+    const times = await calls.askAll(brokers, this.#lastUsed, id, { timeoutMs: LAST_USED_MS })
+    return Math.max(0, ...times.values()) || undefined
   }
 
   async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
@@ -241,19 +241,16 @@ export class AccessService implements Access {
 
   /** Waits until every live broker has applied `slot`, and returns the brokers that have not confirmed it. */
   async #propagate(slot: number): Promise<readonly BrokerId[]> {
-    const { group, calls, isAlive } = this.#options
-    const context = { group: CONTROLLER_GROUP, timeoutMs: PROPAGATE_MS }
+    const { group, calls } = this.#options
+    const unconfirmed = async (brokers: readonly BrokerId[]) => {
+      const confirmed = await calls.askAll(brokers, this.#applied, slot, { timeoutMs: PROPAGATE_MS })
+      return brokers.filter((broker) => !confirmed.has(broker))
+    }
     // This broker goes first, because the members that it knows may be out of date.
-    const confirm = (broker: BrokerId) =>
-      calls.at(broker, this.#applied, slot, context).then(
-        () => [],
-        () => [broker],
-      )
-    const own = await confirm(calls.self)
+    const own = await unconfirmed([calls.self])
     const others = new Set([...group.metadata.brokers().map(({ id }) => id), ...group.voters])
     others.delete(calls.self)
-    const behind = await Promise.all([...others].map(async (id) => (isAlive(id) ? confirm(id) : [id])))
-    return [...own, ...behind.flat()].sort((a, b) => a - b)
+    return [...own, ...(await unconfirmed([...others]))].sort((a, b) => a - b)
   }
 
   #openTo(): 'none' | 'local' | 'all' {

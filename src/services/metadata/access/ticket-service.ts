@@ -5,14 +5,13 @@ import { badTicket, locateTicket, TicketStore, type TicketContent } from '../../
 import { json, type Call } from '../../../replication/routing/call.ts'
 import type { CallTable } from '../../../replication/routing/call-table.ts'
 import type { Timers } from '../../../base/time/clock.ts'
-import { CONTROLLER_GROUP, type BrokerId } from '../../../base/ids.ts'
+import { CONTROLLER_GROUP } from '../../../base/ids.ts'
 
 const REDEEM_MS = 3_000
 
 export interface TicketOptions {
   readonly calls: CallTable
   readonly clock: Timers
-  readonly isAlive: (broker: BrokerId) => boolean
 }
 
 /** Makes a ticket work at any broker, and only once, without a write: the broker that created it hands it out. */
@@ -39,12 +38,12 @@ export class TicketService {
 
   /** Errors: 'unauthenticated'. */
   async redeem({ text, isFrom }: NonNullable<Caller['ticket']>): Promise<Identity> {
-    const { calls, isAlive } = this.#options
+    const { calls } = this.#options
     const { broker, digest } = locateTicket(text)
     const lost = (): never => {
       throw badTicket(`Broker ${broker} keeps this ticket, but cannot be reached.`)
     }
-    if (broker !== calls.self && !isAlive(broker)) lost()
+    if (!calls.routes.reaches(broker)) lost()
     const context = { group: CONTROLLER_GROUP, timeoutMs: REDEEM_MS }
     const content = await calls.at(broker, this.#redeem, digest, context).catch(lost)
     if (content === undefined) throw badTicket('The ticket was already used, or has expired.')

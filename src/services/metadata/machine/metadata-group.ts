@@ -17,24 +17,21 @@ export const WAITING_MAX = 10_000
 
 /** This broker's replica of the metadata. The broker that leads this group is the controller. */
 export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
-  /** `applied`: the metadata has changed, and this broker has acted on it. */
-  readonly events = new EventEmitter<{ applied: [MetadataApplied] }>()
+  /**
+   * `change`: each change that this broker has to act on, in log order, also after a reset to a checkpoint.
+   * `applied`: an entry was applied, and this broker has acted on its changes.
+   */
+  readonly events = new EventEmitter<{ change: [MetadataEvent]; applied: [MetadataApplied] }>()
   readonly waiting = new AppliedWaiters()
   /** The last slot that was stored but not applied at the start, and that may change keys or issuers. */
   readonly heldAccessSlot: number
   readonly #clock: Clock
-  readonly #onEvent: (event: MetadataEvent) => void
 
-  /** `onEvent` receives each change that this broker has to act on, in log order. */
-  constructor(
-    start: GroupStart,
-    metadata: Metadata,
-    onEvent: (event: MetadataEvent) => void,
-    checkpointEntries?: number,
-  ) {
+  constructor(start: GroupStart, metadata: Metadata, checkpointEntries?: number) {
     super(start, metadata, { ...PRIORITY, checkpointEntries })
+    // Each service may listen.
+    this.events.setMaxListeners(0)
     this.#clock = start.host.loop.clock
-    this.#onEvent = onEvent
     const { tail, damaged = [] } = start.recovered
     const held = tail.findLast(({ body }) => changesAccess(body))
     this.heldAccessSlot = Math.max(held?.slot ?? NO_SLOT, damaged.at(-1)?.slot ?? NO_SLOT)
@@ -68,12 +65,12 @@ export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   }
 
   protected override applied(applied: MetadataApplied): void {
-    for (const event of applied.events) this.#onEvent(event)
+    for (const event of applied.events) this.events.emit('change', event)
     this.events.emit('applied', applied)
   }
 
   protected override wasReset(): void {
-    for (const event of this.metadata.takeResetEvents()) this.#onEvent(event)
+    for (const event of this.metadata.takeResetEvents()) this.events.emit('change', event)
   }
 
   protected override turnEnded(): void {

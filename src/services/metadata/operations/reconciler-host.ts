@@ -29,7 +29,7 @@ export interface ReconcilerHost extends BrokerHealth {
   wallMs(): number
   requestId(): string
   /** The replicas of a broker that is down for this long are rebuilt elsewhere; undefined: never. */
-  readonly replaceAfterMs: number | undefined
+  readonly replaceAfterMs?: number | undefined
   readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
   later(run: () => void, delayMs: number): { cancel(): void }
   say(facts: Readonly<Record<string, unknown>>, message: string): void

@@ -16,11 +16,11 @@ const KEY = { name: 'ops', grants: ['admin'], limits: {} }
 /** Three brokers in virtual time, with a key and the audit topic. */
 async function scene(t: TestContext) {
   const cluster = await TestCluster.start(t)
-  const audit = (id: number) => cluster.broker(id).engine.audit
+  const audit = (id: number) => cluster.broker(id).composition.audit
   const record = (id: number, target: string) => audit(id).record({ event: 'test', outcome: 'done', target })
   const drained = (id: number) =>
     cluster.until(() => assert.equal(audit(id).bufferedCount, 0), { withinMs: 60_000 })
-  const topic = (id: number) => cluster.broker(id).engine.metadata.topic(AUDIT_TOPIC)
+  const topic = (id: number) => cluster.broker(id).node.metadata.topic(AUDIT_TOPIC)
   record(1, 'while the cluster is open')
   assert.equal(audit(1).bufferedCount, 0)
   const { value: key } = await cluster.finish(cluster.services(1).access.createKey(KEY, BY))
@@ -133,7 +133,7 @@ test('records an unsafe recovery and the replacement of a store once each', asyn
   await cluster.kill(3)
   cluster.wipe(3)
   await cluster.open(3)
-  await cluster.until(() => assert.equal(cluster.broker(3).engine.metadata.operations()[0]?.state, 'done'), {
+  await cluster.until(() => assert.equal(cluster.broker(3).node.metadata.operations()[0]?.state, 'done'), {
     withinMs: 60_000,
   })
   await cluster.allReady()

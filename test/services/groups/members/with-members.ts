@@ -85,7 +85,7 @@ export async function withMembers(t: TestContext, { partitions = 1, leaseMs = LE
   await cluster.finish(
     cluster.services(1).groups.create(ref, { mode: 'ordered', config: { leaseMs }, starts: [] }),
   )
-  const [coordinator] = cluster.brokers.flatMap(({ services }) => services.groups.coordinators.all())
+  const [coordinator] = cluster.brokers.flatMap(({ services }) => services.coordinators.all())
   assert.ok(coordinator !== undefined)
   const leader = coordinator.leadership.host.self
   const [near, far] = cluster.others(leader) as [number, number]

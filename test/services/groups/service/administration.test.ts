@@ -20,7 +20,7 @@ test('only a valid creation creates the internal topic', async (t) => {
     groups.create(ref, { ...PLAIN_SPEC, starts: [{ partition: 0, nextOffset: 1 }] }),
     'offset-out-of-range',
   )
-  assert.equal(cluster.broker(1).engine.metadata.topic('_synod.groups'), undefined)
+  assert.equal(cluster.broker(1).node.metadata.topic('_synod.groups'), undefined)
   const results = await cluster.finish(
     Promise.all(cluster.ids.map((id) => cluster.services(id).groups.create(ref, PLAIN_SPEC))),
   )
@@ -70,14 +70,14 @@ test('deleting a topic ends its waiting fetches and deletes its groups', async (
 })
 
 test('the status and the metrics report the lag and its age', async (t) => {
-  const { cluster, groups, produce, fetch, settle, describe, coordinator } = await groupScene(t)
+  const { cluster, produce, fetch, settle, describe, coordinator } = await groupScene(t)
   await produce('abc')
   await settle(all(await fetch({ limit: 1 }), 'done'))
   await cluster.pass(2_000)
   const status = await describe()
   assert.deepEqual([status.lag, Math.floor(status.lagMs / 1_000), status.coordinator], [2, 2, coordinator()])
   const metrics = createMetrics({ withProcess: false })
-  let coordinators = groups(coordinator()).coordinators.all()
+  let coordinators = cluster.services(coordinator()).coordinators.all()
   describeGroupMetrics(metrics, () => coordinators)
   await cluster.finish(metrics.render())
   const text = await cluster.finish(metrics.render())
@@ -89,9 +89,9 @@ test('the status and the metrics report the lag and its age', async (t) => {
 })
 
 test('a scrape leaves out an age that cannot be read, or not in time', async (t) => {
-  const { cluster, groups, produce, describe, coordinator } = await groupScene(t)
+  const { cluster, produce, describe, coordinator } = await groupScene(t)
   await produce('abc')
-  const coordinators = groups(coordinator()).coordinators.all()
+  const coordinators = cluster.services(coordinator()).coordinators.all()
   const read = t.mock.method(coordinators[0]!.leadership.host.reader, 'appendedAtMs', (): Promise<number> =>
     Promise.reject(new SynodError('no-leader', 'There is none.')),
   )

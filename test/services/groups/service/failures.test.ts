@@ -146,7 +146,7 @@ test('a coordinator with stale metadata keeps the groups of a topic that it does
   await cluster.finish(shard().replica.transfer(brokerId(stale)))
   await cluster.pass(5_000)
   assert.equal(coordinator(), stale)
-  assert.equal(cluster.broker(stale).engine.metadata.topic('new'), undefined)
+  assert.equal(cluster.broker(stale).node.metadata.topic('new'), undefined)
   assert.ok(shard().machine.find(topic.id, 'live'))
 })
 

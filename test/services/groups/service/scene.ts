@@ -29,12 +29,12 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
   await cluster.finish(first.groups.create(ref, { mode, config, starts: [] }))
   await cluster.until(() => {
     for (const { group, replicas } of topic.partitions)
-      for (const id of replicas) assert.ok(cluster.broker(id).engine.router.reachesLeader(group))
+      for (const id of replicas) assert.ok(cluster.broker(id).node.router.reachesLeader(group))
   })
-  const shards = cluster.broker(1).engine.metadata.topic('_synod.groups')!.partitions
+  const shards = cluster.broker(1).node.metadata.topic('_synod.groups')!.partitions
   const shardId = shards[shardIndex(topic.id, ref.name, shards.length)]!.group
   const coordinator = () => cluster.others().find((id) => shard(id).isLeader)!
-  const shard = (at: number = coordinator()): Shard => cluster.broker(at).engine.registry.get(shardId, Shard)!
+  const shard = (at: number = coordinator()): Shard => cluster.broker(at).node.registry.get(shardId, Shard)!
   const [gateway, third] = cluster.others(coordinator()) as [number, number]
   const groups = (at = gateway) => cluster.services(at).groups
   const startFetch = (more: Partial<FetchRequest> = {}, at = gateway) =>
@@ -65,7 +65,7 @@ export async function groupScene(t: TestContext, options: SceneOptions = {}) {
       cluster.finish(cluster.append(gateway, topic, letters.split(''), { partition })),
     waiting: (count: number) =>
       cluster.until(() =>
-        assert.equal(groups(coordinator()).coordinators.of(shardId).fetches.waitingCount, count),
+        assert.equal(cluster.services(coordinator()).coordinators.of(shardId).fetches.waitingCount, count),
       ),
   }
 }

@@ -6,11 +6,11 @@ import { LAG_HISTORY } from '../../../../src/services/groups/port/status.ts'
 import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
 
 test('fetches at all brokers are served in order, and a record costs one lease command', async (t) => {
-  const { cluster, startFetch, waiting, produce, groups, coordinator } = await groupScene(t)
+  const { cluster, startFetch, waiting, produce, coordinator } = await groupScene(t)
   const fetches = []
   for (const at of [2, 1, 3, 2]) await waiting(fetches.push(startFetch({}, at)))
   const kinds: string[] = []
-  for (const { leadership } of groups(coordinator()).coordinators.all())
+  for (const { leadership } of cluster.services(coordinator()).coordinators.all())
     leadership.events.on('applied', ({ commands }) => kinds.push(...commands.map(({ kind }) => kind)))
   for (const [index, fetch] of fetches.entries()) {
     await produce(String(index))
@@ -52,7 +52,9 @@ test('logs at other brokers are watched only while a fetch waits, and an idle gr
   assert.equal(requests.pending, 0)
   // The lag of a group is sampled until it counts as idle.
   await cluster.pass(overrides.groupIdleMs + 2 * LAG_HISTORY.intervalMs)
-  const { time } = scene.groups(scene.coordinator()).coordinators.of(scene.shard().replica.group).leadership
+  const { time } = scene.cluster
+    .services(scene.coordinator())
+    .coordinators.of(scene.shard().replica.group).leadership
   const clockReadings = t.mock.method(time, 'ranMs')
   requests.kinds.length = 0
   await cluster.pass(6_000)

@@ -97,7 +97,7 @@ test('a peer with a malformed report counts as one that does not report', async 
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
-  const { calls } = cluster.broker(leader).engine.router
+  const { calls } = cluster.broker(leader).node.router
   const serve = calls.serve.bind(calls)
   const position = { bootId: 'b', sequence: 1, version: 1 }
   const reports = [

@@ -90,7 +90,7 @@ test('figures add up over partitions and brokers, and exclude trimmed records', 
   assert.deepEqual((await histogram(1)).counts, [])
   for (const partition of [0, 1, 2]) await append(1, 10 ** partition, partition)
   await cluster.pass(1_000)
-  const laterMs = cluster.broker(1).engine.time.nowMs()
+  const laterMs = cluster.broker(1).node.time.nowMs()
   await append(1, 5)
 
   const brokers = await cluster.finish(cluster.services(2).statistics.brokers())

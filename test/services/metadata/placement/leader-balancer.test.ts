@@ -65,7 +65,7 @@ test('where the balance is off leaders stay where they are', async (t) => {
   await cluster.topic('orders', {}, 6)
   await restart(cluster, 3)
   await cluster.pass(90_000)
-  assert.equal(cluster.broker(3).engine.registry.leaderCount, 0)
+  assert.equal(cluster.broker(3).node.registry.leaderCount, 0)
 })
 
 /** One broker leads partitions that prefer another. The test controls the reports and the transfers. */
@@ -170,7 +170,7 @@ test('a broker whose disk has room only now and then gets nothing back', async (
     await cluster.pass(15_000)
     cluster.broker(3).space = { freeBytes: 2 ** 40, full: false }
     await cluster.pass(15_000)
-    assert.equal(cluster.broker(3).engine.registry.led().length, 0)
+    assert.equal(cluster.broker(3).node.registry.led().length, 0)
   }
   await cluster.until(() => assert.equal(preferredCount(cluster, topic), 6), { withinMs: 70_000 })
 })

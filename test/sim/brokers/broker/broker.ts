@@ -170,7 +170,8 @@ export class SimulatedBroker {
       const lost = (): void => reject(new ConnectionLost())
       process.onEnd.add(lost)
       this.machine.inProcess(this.incarnation, () => {
-        call(process.composition.ports)
+        // Reading a port throws while the broker starts.
+        new Promise<Answer>((answer) => answer(call(process.composition.ports)))
           .then(resolve, reject)
           .finally(() => process.onEnd.delete(lost))
       })
@@ -181,7 +182,7 @@ export class SimulatedBroker {
   refusedBy(peer: BrokerId): void {
     const { process } = this
     if (process === undefined) return
-    this.machine.inProcess(this.incarnation, () => process.composition.engine.heartbeats.refused(peer))
+    this.machine.inProcess(this.incarnation, () => process.composition.node.heartbeats.refused(peer))
   }
 
   async #boot(incarnation: number): Promise<void> {
@@ -232,7 +233,7 @@ export class SimulatedBroker {
         if (this.incarnation === incarnation) this.#process?.composition.writerIdle()
       },
       onDamaged: (report) => {
-        if (this.incarnation === incarnation) this.#process?.composition.damage.onDamage(report)
+        if (this.incarnation === incarnation) this.#process?.composition.monitors.damage.onDamage(report)
       },
       whenAwake: (run) => this.machine.inProcess(incarnation, run),
       space: () => Promise.resolve({ freeBytes: this.isDiskFull ? 0 : 2 ** 40, full: this.isDiskFull }),

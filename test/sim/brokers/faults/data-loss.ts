@@ -87,7 +87,7 @@ export async function loseData(
   victim.start()
   if (!hasLostData) return false
   await runner.until(PROGRESS_MAX_MS, () =>
-    disk.storeId !== storeId || victim.process?.composition.engine.voteEligibility.hasLostWrites === true
+    disk.storeId !== storeId || victim.process?.composition.node.voteEligibility.hasLostWrites === true
       ? undefined
       : 'the data loss is undetected',
   )

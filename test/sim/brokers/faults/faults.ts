@@ -103,7 +103,7 @@ function setClock({ random, any, note }: Tools): void {
 /** Transfers a random group, possibly the controller's, to a random broker in any state. */
 function moveLeader({ random, ids, any, note }: Tools): void {
   const broker = any()
-  const led = broker.process?.composition.engine.registry.led() ?? []
+  const led = broker.process?.composition.node.registry.led() ?? []
   if (led.length === 0) return
   const replica = random.pick(led)
   const to = random.pick(ids)
@@ -114,7 +114,7 @@ function moveLeader({ random, ids, any, note }: Tools): void {
 function resign({ context, random, note }: Tools): void {
   const isController = random.chance(0.5)
   for (const broker of context.brokers.values())
-    for (const replica of broker.process?.composition.engine.registry.led() ?? [])
+    for (const replica of broker.process?.composition.node.registry.led() ?? [])
       if (!isController || replica.group === CONTROLLER_GROUP) replica.resign()
   note(isController ? 'the controller resigns' : 'all leaders resign')
 }

@@ -37,11 +37,11 @@ export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
     install: () =>
       replaced(
         Heartbeats.prototype,
-        'isVoting',
-        (isVoting) =>
+        'votesWith',
+        (votesWith) =>
           function (this: Heartbeats, broker, store) {
             const isUnknown = this.isAlive(broker) && this.view?.peers.get(broker)?.store === undefined
-            return isUnknown || isVoting.call(this, broker, store)
+            return isUnknown || votesWith.call(this, broker, store)
           },
       ),
   },

@@ -25,7 +25,7 @@ export class Bounds {
     const { process, id } = broker
     if (process === undefined) return
     const { judge } = this.#context
-    const { host, registry, consistencyChecks } = process.composition.engine
+    const { host, registry, consistencyChecks } = process.composition.node
     judge.demand(
       consistencyChecks.differenceCount === 0,
       'replicas',

@@ -20,7 +20,7 @@ export class LogEnds {
     const { brokers, judge } = this.#context
     const { group } = topic.partitions[partition]!
     const ends = [...brokers.values()].flatMap(
-      ({ process }) => process?.composition.engine.registry.get(group, Partition)?.highWatermark ?? [],
+      ({ process }) => process?.composition.node.registry.get(group, Partition)?.highWatermark ?? [],
     )
     const floor = Math.max(this.#floors.get(group) ?? 0, ends.length === 0 ? 0 : Math.min(...ends))
     this.#floors.set(group, floor)

@@ -30,7 +30,7 @@ export function topicsOf(process: BrokerProcess): readonly Topic[] {
 }
 
 export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[] {
-  const { registry } = composition.engine
+  const { registry } = composition.node
   const partitions = [...registry.partitions()].map(({ replica }) => replica)
   const controller = registry.replica(CONTROLLER_GROUP)
   return controller === undefined ? partitions : [controller, ...partitions]
@@ -40,7 +40,7 @@ export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[
 export function votersOf(context: BrokersContext, group: GroupId): readonly BrokerId[] | undefined {
   let newest: Configuration | undefined
   for (const { process } of context.brokers.values()) {
-    const configuration = process?.composition.engine.registry.replica(group)?.paxos.configuration
+    const configuration = process?.composition.node.registry.replica(group)?.paxos.configuration
     if (configuration !== undefined && configuration.number > (newest?.number ?? -1)) newest = configuration
   }
   return newest?.voters.map(({ broker }) => broker)
@@ -68,7 +68,7 @@ export function isDispensable(context: BrokersContext, id: BrokerId): boolean {
 export function whyNotPlaced(context: BrokersContext): string | undefined {
   for (const { id, process, isReady } of context.brokers.values()) {
     if (process === undefined || !isReady) return `broker ${id} is not ready`
-    const { engine, control } = process.composition
+    const { node, control } = process.composition
     const metadata = control!.group.metadata
     const [operation] = metadata.runningOperations()
     if (operation !== undefined) return `broker ${id} knows a running operation: ${JSON.stringify(operation)}`
@@ -76,7 +76,7 @@ export function whyNotPlaced(context: BrokersContext): string | undefined {
     if (change !== undefined) return `broker ${id} knows a change: ${JSON.stringify(change)}`
     for (const topic of metadata.topics())
       for (const { partition, group, replicas } of topic.partitions)
-        if (replicas.includes(id) !== (engine.registry.partition(group) !== undefined))
+        if (replicas.includes(id) !== (node.registry.partition(group) !== undefined))
           return `broker ${id} holds ${topic.name}/${partition} (g${group}), which is placed on ${replicas.join(', ')}, or does not`
   }
   return undefined
@@ -126,7 +126,7 @@ export function whyNotConverged(context: BrokersContext): string | undefined {
       leaderCounts.set(group, (leaderCounts.get(group) ?? 0) + (isLeader ? 1 : 0))
       const lastSlot = lastSlots.get(group) ?? paxos.lastSlot
       lastSlots.set(group, lastSlot)
-      if (paxos.isVoter && process.composition.engine.registry.get(group, Partition)?.isCurrent === false)
+      if (paxos.isVoter && process.composition.node.registry.get(group, Partition)?.isCurrent === false)
         return `g${group} broker ${broker.id} does not serve reads itself`
       if (paxos.damagedCount > 0)
         return `g${group} broker ${broker.id}: ${paxos.damagedCount} entries are damaged`

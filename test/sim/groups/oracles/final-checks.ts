@@ -42,8 +42,8 @@ export function whyNotClean({ context }: Stage, groups: readonly Group[]): strin
     const orphan = groups.find(({ topicId }) => !topics.some((topic) => topic.id === topicId))
     if (orphan !== undefined) return `${orphan.name} has outlived its topic`
     if (
-      process.composition
-        .control!.services.groups.coordinators.all()
+      process.composition.services
+        .provided!.coordinators.all()
         .some(({ fetches }) => fetches.waitingCount > 0)
     )
       return `fetches wait at broker ${id}`

@@ -1,0 +1,65 @@
+import { rejectInternalTopic } from '../../base/errors.ts'
+import type { Traffic } from '../../base/observability/traffic.ts'
+import { AUDIT_TOPIC, type Topic } from '../../base/topic.ts'
+import type { Node, RunningService } from '../../replication/node.ts'
+import { OwnWritesLog } from './own-writes.ts'
+import { PartitionLog } from './partition-log.ts'
+import { recordsKind } from './partition.ts'
+import type { Log, ReadRequest, ReadResult } from './port/log.ts'
+import { ReadAhead, type LoadPace } from './read-ahead.ts'
+import { TailCache } from './tail-cache.ts'
+
+interface Given {
+  readonly config: {
+    readonly produceTimeoutMs: number
+    readonly memory: { readonly tailCacheBytes: number; readonly readAheadBytes: number }
+  }
+  readonly paceLoads?: LoadPace
+  readonly fullDisk: { readonly refusesWrites: boolean }
+  readonly requireWritable: () => void
+}
+
+/** Appends and reads the records of all partitions. */
+export function logService(node: Node, { config, paceLoads, fullDisk, requireWritable }: Given) {
+  const { hosting, clock, time, traffic } = node
+  const ahead = new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs(), paceLoads)
+  const records = recordsKind({ cache: new TailCache(config.memory.tailCacheBytes), ahead, time })
+  hosting.setDefaultKind(records)
+  hosting.addKind({ ...records, name: AUDIT_TOPIC })
+
+  return () => {
+    const log = new PartitionLog(node, fullDisk, config.produceTimeoutMs)
+    const ownWrites = new OwnWritesLog(log)
+    const port: Log = {
+      append: async (request) => {
+        requireWritable()
+        rejectInternalTopic(request.topic.name)
+        return ownWrites.append(request)
+      },
+      read: async (request) => counted(traffic, request, await ownWrites.read(request)),
+      resolve: ownWrites.resolve.bind(ownWrites),
+      leaderOf: log.leaderOf.bind(log),
+    }
+    const trim = async (topic: Topic, partition: number, beforeOffset: number) => {
+      rejectInternalTopic(topic.name)
+      return ownWrites.trim(topic, partition, beforeOffset)
+    }
+    return {
+      ports: { log: port },
+      provides: { log, trim },
+      pools: () => [ahead.loads.places],
+    } satisfies RunningService
+  }
+}
+
+/** A batch may begin before the wanted records, and end after them. */
+function counted(traffic: Traffic, { topic, fromOffset, recordsMax }: ReadRequest, read: ReadResult) {
+  let [records, bytes] = [0, 0]
+  for (const { baseOffset, recordCount, byteLength } of read.batches) {
+    const wanted = Math.min(recordsMax - records, recordCount - Math.max(0, fromOffset - baseOffset))
+    records += wanted
+    bytes += (byteLength * wanted) / recordCount
+  }
+  if (records > 0) traffic.read(topic.name, records, Math.round(bytes))
+  return read
+}
