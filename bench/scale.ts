@@ -1,5 +1,5 @@
-import { ByteReader } from '../src/base/codec/bytes.ts'
-import { decodeHeartbeat } from '../src/replication/transport/codec/heartbeat-codec.ts'
+import { fromBytes } from '../src/base/codec/layout.ts'
+import { HEARTBEAT } from '../src/replication/transport/codec/heartbeat-codec.ts'
 import { departureFigures, takeoverFigures } from './support/scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './support/scale-figures.ts'
 
@@ -16,7 +16,7 @@ function cpuMs(work: () => void): number {
 
 /** The first call warms up the JIT compiler and is not measured. */
 function codecRounds(brokers: number): void {
-  for (let round = 0; round < ROUNDS; round++) decodeHeartbeat(new ByteReader(encodedHeartbeat(brokers)))
+  for (let round = 0; round < ROUNDS; round++) fromBytes(HEARTBEAT, encodedHeartbeat(brokers))
 }
 
 function print(...cells: (string | number)[]): void {

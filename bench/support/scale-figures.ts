@@ -1,9 +1,9 @@
-import { ByteWriter } from '../../src/base/codec/bytes.ts'
+import { toBytes } from '../../src/base/codec/layout.ts'
 import { place, type BrokerLoad } from '../../src/services/metadata/placement/placement.ts'
 import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
 import { GOSSIP_MAX } from '../../src/consensus/detector/seen-stores.ts'
 import { STARTS_MAX } from '../../src/consensus/detector/starts.ts'
-import { encodeHeartbeat } from '../../src/replication/transport/codec/heartbeat-codec.ts'
+import { HEARTBEAT } from '../../src/replication/transport/codec/heartbeat-codec.ts'
 import { brokerId, type BrokerId, type StoreId } from '../../src/base/ids.ts'
 
 const REPLICATION_FACTOR = 3
@@ -96,9 +96,7 @@ export function encodedHeartbeat(brokerCount: number): Buffer {
       seen: Array.from({ length: GOSSIP_MAX }, () => ({ storeId, bootId, walSeq })),
     },
   }
-  const writer = new ByteWriter()
-  encodeHeartbeat(writer, heartbeat)
-  return Buffer.concat(writer.finish())
+  return toBytes(HEARTBEAT, heartbeat)
 }
 
 function idsOf(count: number): BrokerId[] {

@@ -2,11 +2,9 @@ import { crc32 } from 'node:zlib'
 import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
 import type { Message, MessageKind } from '../../src/consensus/paxos/messages.ts'
 import { ENTRY_KIND } from '../../src/consensus/paxos/state.ts'
-import {
-  fieldsOf,
-  MESSAGE_TYPES,
-  type FieldForm,
-} from '../../src/replication/transport/codec/message-codec.ts'
+import * as layouts from '../../src/base/codec/layout.ts'
+import { BALLOT, CHECKPOINT, ENTRY } from '../../src/replication/paxos-codec.ts'
+import { MESSAGE_FIELDS, MESSAGE_PARTS } from '../../src/replication/transport/codec/message-codec.ts'
 import { DIGEST_POSITIONS_MAX, type Digest } from '../../src/replication/digest.ts'
 import { groupId, slot, storeId, type BrokerId } from '../../src/base/ids.ts'
 import fc, { type Arbitrary } from 'fast-check'
@@ -37,36 +35,39 @@ const entry = fc
   })
   .map((facts) => ({ ...facts, crc: crc32(facts.body) }))
 
-const FORMS: Readonly<Record<FieldForm, Arbitrary<unknown>>> = {
+const checkpoint = fc.record({
   slot: count,
-  count,
-  u32,
-  boolean: fc.boolean(),
-  ballot,
-  entry,
-  entries: fc.array(entry, { maxLength: 5 }),
-  checkpoint: fc.record({
-    slot: count,
-    chain: u32,
-    configuration: fc.record({
-      number: u32,
-      voters: fc.array(replica, { maxLength: 7 }),
-      learners: fc.array(replica, { maxLength: 3 }),
-      fromSlot: count,
-    }),
-    partCount: u32,
-    offset: count,
-    lastAppendedAtMs: count,
-    logBytes: count,
+  chain: u32,
+  configuration: fc.record({
+    number: u32,
+    voters: fc.array(replica, { maxLength: 7 }),
+    learners: fc.array(replica, { maxLength: 3 }),
+    fromSlot: count,
   }),
-  bytes: body,
-}
+  partCount: u32,
+  offset: count,
+  lastAppendedAtMs: count,
+  logBytes: count,
+})
 
-export const MESSAGE_KINDS = Object.keys(MESSAGE_TYPES) as readonly MessageKind[]
+const BY_LAYOUT = new Map<unknown, Arbitrary<unknown>>([
+  [layouts.u32, u32],
+  [layouts.u64, count],
+  [layouts.bool, fc.boolean()],
+  [BALLOT, ballot],
+  [ENTRY, entry],
+  [CHECKPOINT, checkpoint],
+  [MESSAGE_PARTS.entries, fc.array(entry, { maxLength: 5 })],
+  [MESSAGE_PARTS.rows, body],
+])
+
+export const MESSAGE_KINDS = Object.keys(MESSAGE_FIELDS) as readonly MessageKind[]
 
 /** A random message of this kind with valid checksums. */
 export function arbitraryMessage(kind: MessageKind): Arbitrary<Message> {
-  const fields = (fieldsOf(kind) ?? []).map(([name, form]) => [name, FORMS[form]] as const)
+  const fields = Object.entries(MESSAGE_FIELDS[kind][1]).map(
+    ([name, layout]) => [name, BY_LAYOUT.get(layout)!] as const,
+  )
   return fc.record({
     kind: fc.constant(kind),
     ...Object.fromEntries(fields),

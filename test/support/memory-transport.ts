@@ -1,18 +1,15 @@
-import { ByteReader } from '../../src/base/codec/bytes.ts'
 import type { Heartbeat } from '../../src/consensus/detector/heartbeat.ts'
 import { SynodError } from '../../src/base/errors.ts'
 import type { Message } from '../../src/consensus/paxos/messages.ts'
-import { decodeDigest } from '../../src/replication/transport/codec/digest-codec.ts'
 import {
-  FRAME_TYPE,
+  FRAME,
   framesOf,
-  encodeDigestFrame,
-  encodeHeartbeatFrame,
+  decodePayload,
+  encodeFrame,
   encodeMessageFrame,
   type EncodedFrame,
 } from '../../src/replication/transport/codec/frames.ts'
-import { decodeHeartbeat } from '../../src/replication/transport/codec/heartbeat-codec.ts'
-import { decodeMessage, messageKindOf } from '../../src/replication/transport/codec/message-codec.ts'
+import { formatOfType } from '../../src/replication/transport/codec/message-codec.ts'
 import {
   PeerLost,
   PeerUnreachable,
@@ -157,11 +154,11 @@ export class MemoryTransport implements Transport {
   }
 
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
-    this.#send(to, encodeHeartbeatFrame(heartbeat))
+    this.#send(to, encodeFrame(0, FRAME.HEARTBEAT, heartbeat))
   }
 
   sendDigest(to: BrokerId, digest: Digest): void {
-    this.#send(to, encodeDigestFrame(digest))
+    this.#send(to, encodeFrame(0, FRAME.DIGEST, digest))
   }
 
   async request(to: BrokerId, request: PeerRequest, options: RequestOptions): Promise<Uint8Array> {
@@ -218,12 +215,11 @@ export class MemoryTransport implements Transport {
   receive(from: BrokerId, bytes: Buffer): void {
     if (!this.#isRunning || !this.letsIn(from)) return
     this.handlers.onHeard(from)
-    for (const { group, type, payload } of framesOf(bytes)) {
-      const kind = messageKindOf(type)
-      const reader = new ByteReader(payload)
-      if (type === FRAME_TYPE.DIGEST) this.handlers.onDigest(from, decodeDigest(reader))
-      else if (kind === undefined) this.handlers.onHeartbeat(from, decodeHeartbeat(reader))
-      else this.handlers.onMessage(from, group, decodeMessage(kind, reader))
+    for (const frame of framesOf(bytes)) {
+      if (frame.type === FRAME.DIGEST.type) this.handlers.onDigest(from, decodePayload(FRAME.DIGEST, frame))
+      else if (frame.type === FRAME.HEARTBEAT.type)
+        this.handlers.onHeartbeat(from, decodePayload(FRAME.HEARTBEAT, frame))
+      else this.handlers.onMessage(from, frame.group, decodePayload(formatOfType(frame.type), frame))
     }
   }
 

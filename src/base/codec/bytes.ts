@@ -1,4 +1,5 @@
 import { invariant } from '../invariant.ts'
+
 /** The same bytes as a Buffer, without a copy. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -72,18 +73,19 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length)
   }
 
+  text(byteLength: number, encoding: BufferEncoding): string {
+    const at = this.#advance(byteLength)
+    return this.#bytes.toString(encoding, at, at + byteLength)
+  }
+
   /** UTF-8 with a one-byte length prefix. */
   shortText(): string {
-    return this.bytes(this.u8()).toString('utf8')
+    return this.text(this.u8(), 'utf8')
   }
 
   /** A view of the remaining bytes. */
   rest(): Buffer {
     return this.bytes(this.remaining)
-  }
-
-  expectEnd(): void {
-    if (this.remaining !== 0) throw new MalformedBytesError(`The data has ${this.remaining} trailing bytes.`)
   }
 
   #advance(length: number): number {
@@ -143,12 +145,19 @@ export class ByteWriter {
     this.u8(value ? 1 : 0)
   }
 
+  /** Returns the number of bytes written. */
+  text(value: string, encoding: BufferEncoding, byteLength = Buffer.byteLength(value, encoding)): number {
+    const written = this.#room(byteLength).write(value, this.#position, encoding)
+    this.#position += written
+    return written
+  }
+
   /** UTF-8 with a one-byte length prefix. */
   shortText(value: string): void {
-    const bytes = Buffer.from(value, 'utf8')
-    invariant(bytes.length <= 0xff, 'A short text has at most 255 bytes.', bytes.length)
-    this.u8(bytes.length)
-    this.bytes(bytes)
+    const byteLength = Buffer.byteLength(value)
+    invariant(byteLength <= 0xff, 'A short text has at most 255 bytes.', byteLength)
+    this.u8(byteLength)
+    this.text(value, 'utf8', byteLength)
   }
 
   bytes(value: Uint8Array): void {
@@ -166,6 +175,14 @@ export class ByteWriter {
   finish(): Buffer[] {
     this.#list()
     return this.#chunks
+  }
+
+  /** Like `finish`, but returns one new buffer. */
+  copy(): Buffer {
+    if (this.#chunks.length > 0) return Buffer.concat(this.finish())
+    const copy = Buffer.allocUnsafe(this.#position)
+    this.#block.copy(copy, 0, 0, this.#position)
+    return copy
   }
 
   #room(length: number): Buffer {

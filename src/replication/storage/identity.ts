@@ -1,7 +1,8 @@
 import { asBuffer } from '../../base/codec/bytes.ts'
+import { remainingBytes } from '../../base/codec/layout.ts'
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../base/ids.ts'
 import type { KeyValue } from './key-value.ts'
-import { IDENTITY_KEY, tagRange, isSealed, seal, SEAL_BYTES } from './keys.ts'
+import { IDENTITY_KEY, tagRange, sealed } from './keys.ts'
 import type { StoreIdentity } from './log-store.ts'
 import type { Notes } from './notes.ts'
 import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
@@ -15,6 +16,7 @@ export interface IdentityOptions {
 }
 
 const STORE_FORMAT = 1
+const [encodeValue, readValue] = sealed(remainingBytes)
 
 /** A second copy of the identity, outside the journal. It distinguishes a lost journal from a new folder. */
 export interface IdentityFile {
@@ -104,10 +106,8 @@ async function checkJournalBelongs(
 
 /** The operation that writes the journal's copy of the identity. */
 export function identityPut(identity: StoreIdentity): { type: 'put'; key: Uint8Array; value: Uint8Array } {
-  const text = Buffer.from(formatIdentity(identity))
-  const value = Buffer.allocUnsafe(SEAL_BYTES + text.length)
-  value.set(text, SEAL_BYTES)
-  return { type: 'put', key: IDENTITY_KEY, value: seal(IDENTITY_KEY, value) }
+  const value = encodeValue(IDENTITY_KEY, Buffer.from(formatIdentity(identity)))
+  return { type: 'put', key: IDENTITY_KEY, value }
 }
 
 export function formatIdentity(identity: StoreIdentity): string {
@@ -133,6 +133,6 @@ export function parseIdentity(text: string): StoreIdentity | undefined {
 }
 
 function decodeIdentity(bytes: Uint8Array): StoreIdentity | undefined {
-  const value = asBuffer(bytes)
-  return isSealed(IDENTITY_KEY, value) ? parseIdentity(value.toString('utf8', SEAL_BYTES)) : undefined
+  const text = readValue(IDENTITY_KEY, bytes)
+  return text && parseIdentity(asBuffer(text).toString())
 }

@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib'
-import { asBuffer, readU64, writeU64 } from '../../base/codec/bytes.ts'
+import { asBuffer, MalformedBytesError, readU64, writeU64 } from '../../base/codec/bytes.ts'
+import { fromBytes, toBytes, type Layout } from '../../base/codec/layout.ts'
 import type { KeyRange } from './key-value.ts'
 
 /**
@@ -25,8 +26,6 @@ import type { KeyRange } from './key-value.ts'
  * | 9 checkpoint | group u48, slot u64, part u32 | LSN and size of a checkpoint part                                |
  * | 10 repaired  | group u48, slot u64    | run of a single repaired entry                                          |
  * | 11 marks     | group u48, offset u64  | slot, record count and time of several batches from this offset         |
- *
- * Older indexes used tag 7 and u32 groups. Recovery rebuilds them.
  */
 export const JOURNAL_TAG = { IDENTITY: 1, FLOOR: 2, RECORD: 3 } as const
 export const INDEX_TAG = {
@@ -135,6 +134,20 @@ export function isSealed(key: Uint8Array, value: Buffer, end = value.length): bo
     end <= value.length &&
     value.readUInt32BE(0) === sealOf(key, value, end)
   )
+}
+
+/** The writer and the reader of a stored value. The reader returns undefined if the value is damaged. */
+export function sealed<Value>(layout: Layout<Value>) {
+  const encode = (key: Uint8Array, value: Value): Buffer => seal(key, toBytes(layout, value, SEAL_BYTES))
+  const read = (key: Uint8Array, bytes: Uint8Array): Value | undefined => {
+    try {
+      return isSealed(key, asBuffer(bytes)) ? fromBytes(layout, bytes, SEAL_BYTES) : undefined
+    } catch (error) {
+      if (error instanceof MalformedBytesError) return undefined
+      throw error
+    }
+  }
+  return [encode, read] as const
 }
 
 function sealOf(key: Uint8Array, value: Buffer, end: number): number {

@@ -1,21 +1,16 @@
-import { ByteReader, MalformedBytesError } from '../../base/codec/bytes.ts'
+import { MalformedBytesError } from '../../base/codec/bytes.ts'
 import { SynodError } from '../../base/errors.ts'
 import type { BrokerId } from '../../base/ids.ts'
 import { InvariantError } from '../../base/invariant.ts'
 import {
+  decodePayload,
   encodeFrame,
-  FRAME_TYPE,
+  FRAME,
   FrameTooLargeError,
   type EncodedFrame,
   type ReceivedFrame,
 } from './codec/frames.ts'
-import {
-  decodeCancel,
-  decodeRequest,
-  encodeResponse,
-  encodeError,
-  GOODBYE_ID,
-} from './codec/request-codec.ts'
+import { GOODBYE_ID } from './codec/request-codec.ts'
 import { REQUEST_DEADLINE_MS_MAX, OUTSTANDING_REQUESTS_MAX, SMALL_RESPONSE_BYTES_MAX } from './limits.ts'
 import type { QuietLog } from './quiet-log.ts'
 import type { PeerRequest, TransportHandlers } from './transport.ts'
@@ -42,14 +37,9 @@ export class IncomingRequests {
 
   /** Throws `MalformedBytesError`. */
   receive(frame: ReceivedFrame): void {
-    const reader = new ByteReader(frame.payload)
-    if (frame.type === FRAME_TYPE.CANCEL) {
-      this.#onCancel(decodeCancel(reader))
-    } else if (frame.type === FRAME_TYPE.REQUEST) {
-      this.#onRequest(frame, reader)
-    } else {
-      throw new MalformedBytesError(`A frame of type ${frame.type} is not a request.`)
-    }
+    if (frame.type === FRAME.REQUEST.type) return this.#onRequest(frame)
+    if (frame.type === FRAME.CANCEL.type) return this.#onCancel(decodePayload(FRAME.CANCEL, frame).id)
+    throw new MalformedBytesError(`A frame of type ${frame.type} is not a request.`)
   }
 
   /** Tells the peer which of its requests have arrived. No further request may be received afterwards. */
@@ -70,8 +60,8 @@ export class IncomingRequests {
     running?.abort(new Error('The sender cancelled the request.'))
   }
 
-  #onRequest(frame: ReceivedFrame, reader: ByteReader): void {
-    const { id, deadlineMs, kind, body } = decodeRequest(reader)
+  #onRequest(frame: ReceivedFrame): void {
+    const { id, deadlineMs, kind, body } = decodePayload(FRAME.REQUEST, frame)
     this.#lastId = Math.max(this.#lastId, id)
     if (this.#running.has(id)) throw new MalformedBytesError(`Request ${id} is already running.`)
     if (this.#running.size >= OUTSTANDING_REQUESTS_MAX) {
@@ -104,7 +94,7 @@ export class IncomingRequests {
   /** Only reads have large responses. A read has no side effects, so it can still be rejected if the queue is full. */
   #replyBody(id: number, response: Uint8Array): void {
     try {
-      const frame = encodeFrame(0, FRAME_TYPE.RESPONSE, (writer) => encodeResponse(writer, id, response))
+      const frame = encodeFrame(0, FRAME.RESPONSE, { id, body: response })
       const isLarge = frame.byteLength > SMALL_RESPONSE_BYTES_MAX
       if (!isLarge || this.#options.hasRoomFor(frame.byteLength)) return this.#options.reply(frame)
       const detail = 'Too many responses are queued for the requesting broker.'
@@ -116,7 +106,7 @@ export class IncomingRequests {
   }
 
   #replyError(id: number, error: SynodError): void {
-    this.#options.reply(encodeFrame(0, FRAME_TYPE.ERROR, (writer) => encodeError(writer, id, error)))
+    this.#options.reply(encodeFrame(0, FRAME.FAILURE, { id, error }))
   }
 
   /** Logs an unexpected error and hides its details from the peer. */

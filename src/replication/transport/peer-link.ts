@@ -1,18 +1,18 @@
-import { ByteReader, MalformedBytesError } from '../../base/codec/bytes.ts'
+import { MalformedBytesError } from '../../base/codec/bytes.ts'
 import type { Heartbeat } from '../../consensus/detector/heartbeat.ts'
 import type { Message } from '../../consensus/paxos/messages.ts'
 import type { Digest } from '../digest.ts'
 import type { BrokerId, GroupId } from '../../base/ids.ts'
 import {
-  FRAME_TYPE,
-  encodeDigestFrame,
-  encodeHeartbeatFrame,
+  decodePayload,
+  encodeFrame,
+  FRAME,
   encodeMessageFrame,
   framesOf,
   laneOf,
   type EncodedFrame,
+  type ReceivedFrame,
 } from './codec/frames.ts'
-import { decodeResponse, decodeError } from './codec/request-codec.ts'
 import type { SessionEnd } from './lanes/lane-session.ts'
 import { OutgoingLane, type LaneContext } from './lanes/outgoing-lane.ts'
 import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
@@ -94,11 +94,11 @@ export class PeerLink {
   }
 
   sendHeartbeat(heartbeat: Heartbeat): void {
-    this.#offer('ctl', encodeHeartbeatFrame(heartbeat), 'heartbeat')
+    this.#offer('ctl', encodeFrame(0, FRAME.HEARTBEAT, heartbeat), 'heartbeat')
   }
 
   sendDigest(digest: Digest): void {
-    this.#offer('ctl', encodeDigestFrame(digest), 'ordinary')
+    this.#offer('ctl', encodeFrame(0, FRAME.DIGEST, digest), 'ordinary')
   }
 
   request(
@@ -174,7 +174,7 @@ export class PeerLink {
       for (const frame of framesOf(flush)) {
         this.#options.context.counters.lanes[lane].framesIn++
         if (lane !== 'fwd') throw new MalformedBytesError(`Unexpected response frame on lane ${lane}.`)
-        this.#onResponse(frame.type, new ByteReader(frame.payload))
+        this.#onResponse(frame)
       }
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error
@@ -183,15 +183,15 @@ export class PeerLink {
     }
   }
 
-  #onResponse(type: number, reader: ByteReader): void {
-    if (type === FRAME_TYPE.RESPONSE) {
-      const { id, body } = decodeResponse(reader)
+  #onResponse(frame: ReceivedFrame): void {
+    if (frame.type === FRAME.RESPONSE.type) {
+      const { id, body } = decodePayload(FRAME.RESPONSE, frame)
       this.#requests.succeeded(id, body)
-    } else if (type === FRAME_TYPE.ERROR) {
-      const { id, error } = decodeError(reader)
+    } else if (frame.type === FRAME.FAILURE.type) {
+      const { id, error } = decodePayload(FRAME.FAILURE, frame)
       this.#requests.failed(id, error)
     } else {
-      throw new MalformedBytesError(`A frame of type ${type} is not a response.`)
+      throw new MalformedBytesError(`A frame of type ${frame.type} is not a response.`)
     }
   }
 

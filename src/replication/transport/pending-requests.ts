@@ -1,6 +1,6 @@
 import { SynodError } from '../../base/errors.ts'
-import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './codec/frames.ts'
-import { encodeCancel, encodeRequest, GOODBYE_ID, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
+import { encodeFrame, FRAME, FRAME_HEADER_BYTES } from './codec/frames.ts'
+import { GOODBYE_ID, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
 import type { OutgoingFrame, QueueHandle } from './lanes/lane-queue.ts'
 import type { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
@@ -93,9 +93,8 @@ export class PendingRequests {
   }
 
   #frameOf(id: number, pending: Pending, request: PeerRequest, deadlineAtMs: number): OutgoingFrame {
-    const frame = encodeFrame(request.group, FRAME_TYPE.REQUEST, (writer) =>
-      encodeRequest(writer, { id, deadlineMs: 0, kind: request.kind }, request.body),
-    )
+    const { group, kind, body } = request
+    const frame = encodeFrame(group, FRAME.REQUEST, { id, deadlineMs: 0, kind, body })
     return {
       ...frame,
       rank: 'ordinary',
@@ -125,7 +124,7 @@ export class PendingRequests {
       if (pending.handle !== undefined) this.#lane.withdraw(pending.handle)
       return pending.reject(new PeerUnreachable(detail))
     }
-    const cancel = encodeFrame(0, FRAME_TYPE.CANCEL, (writer) => encodeCancel(writer, id))
+    const cancel = encodeFrame(0, FRAME.CANCEL, { id })
     this.#lane.offer({ ...cancel, rank: 'ordinary' })
     pending.reject(new PeerLost(detail))
   }

@@ -1,9 +1,16 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { z } from 'zod'
 import type { MessageKind } from '../../consensus/paxos/messages.ts'
-import type { BrokerId, GroupId } from '../../base/ids.ts'
+import { brokerId, groupId } from '../../base/ids.ts'
 import { isLoopback } from '../../base/loopback.ts'
-import { messageFromJson, messageToJson, numberFromJson } from './codec/message-json.ts'
+import {
+  jsonInteger,
+  malformedMessage,
+  messageFromJson,
+  messageToJson,
+  parseFields,
+} from './codec/message-json.ts'
 import { isObject } from './codec/request-codec.ts'
 import { parseJson, readBody, RequestProblem } from './http-messages.ts'
 import type { TransportHandlers } from './transport.ts'
@@ -15,6 +22,11 @@ const KINDS_OF_PATH: ReadonlyMap<string, readonly MessageKind[]> = new Map<strin
   ['/internal/v1/paxos/learn', ['learn']],
   ['/internal/v1/paxos/sync', ['syncRequest', 'syncChunk', 'syncReset', 'syncRequired']],
 ])
+
+const envelope = z.object({
+  group: jsonInteger(0xffffffff).transform(groupId),
+  from: jsonInteger(0xffff, 1, 'a broker id from 1 to 65535').transform(brokerId),
+})
 
 export function isTypedMessagePath(path: string): boolean {
   return KINDS_OF_PATH.has(path)
@@ -35,23 +47,13 @@ export async function handleTypedMessage(
   const json = parseJson(await readBody(request))
   if (!isObject(json) || !isObject(json['message'])) {
     const hint = 'For example {"group": 1, "from": 2, "message": {…}}.'
-    throw new RequestProblem(
-      400,
-      'Malformed message',
-      "The body must be an object with 'group', 'from' and 'message'.",
-      hint,
-    )
+    throw malformedMessage("The body must be an object with 'group', 'from' and 'message'.", hint)
   }
-  const group = numberFromJson('group', json['group'], 0xffffffff) as GroupId
-  const from = numberFromJson('from', json['from'], 0xffff) as BrokerId
-  if (from === 0)
-    throw new RequestProblem(400, 'Malformed message', "'from' must be a broker id, starting at 1.")
+  const { group, from } = parseFields(envelope, json)
   const { message } = json
   const kind = kinds.find((known) => known === (message['kind'] ?? kinds[0]))
-  if (kind === undefined) {
-    const detail = `This endpoint takes ${kinds.join(', ')}, not ${JSON.stringify(message['kind'])}.`
-    throw new RequestProblem(400, 'Malformed message', detail)
-  }
+  if (kind === undefined)
+    throw malformedMessage(`This endpoint takes ${kinds.join(', ')}, not ${JSON.stringify(message['kind'])}.`)
   const replies = await handlers.onTypedMessage(from, group, messageFromJson(kind, message))
   return { messages: replies.map(messageToJson) }
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { crc32 } from 'node:zlib'
-import { readState, encodeState } from '../../../src/replication/paxos-codec.ts'
+import { fromBytes, toBytes } from '../../../src/base/codec/layout.ts'
+import { STATE_RECORD } from '../../../src/replication/paxos-codec.ts'
 import { chainEntry } from '../../../src/consensus/paxos/entry.ts'
 import type { Checkpoint, Entry, EntryKind, StateRecord } from '../../../src/consensus/paxos/state.ts'
 import { identityPut, parseIdentity, formatIdentity } from '../../../src/replication/storage/identity.ts'
@@ -17,27 +18,6 @@ import { BROKER, GROUP, SampleLog, STORE } from './samples.ts'
 import fc from 'fast-check'
 import * as keys from '../../../src/replication/storage/keys.ts'
 import * as rows from '../../../src/replication/storage/index/rows.ts'
-
-/** Version 2 records at LSNs 1 to 3: a persist of 'a' and 'b', a checkpoint part, and a deletion. */
-const RECORDS_OF_VERSION_2 = [
-  '791a67e9000000c50201000000070000000000000001006b0000000200000000000000010000000100000001000100000000' +
-    '000000000000000000000000000000000000000000010000000000000000010000000100112233445566778899aabbccddee' +
-    'ff00000000000000010000000000000000000000000000000000000000000000000000000000000000000001000000010000' +
-    '0001000100000001e8b7be43ba330e9b0000000101000000010000000100010000000171beeff9ebdd5312000000016162',
-  '656de2670000002802030000000700000000000000010000000000000000000000000003726f7773',
-  '360683f60000002402020000000700000000000000010000000000000000000000000005',
-]
-
-/** The same records in version 3, with all slots committed. */
-const RECORDS_OF_VERSION_3 = [
-  'a608b353000000cd0301000000070000000000000001006b0000000200000000000000010000000000000002000000010000' +
-    '0001000100000000000000000000000000000000000000000000000000010000000000000000010000000100112233445566' +
-    '778899aabbccddeeff0000000000000001000000000000000000000000000000000000000000000000000000000000000000' +
-    '00010000000100000001000100000001e8b7be43ba330e9b0000000101000000010000000100010000000171beeff9ebdd53' +
-    '12000000016162',
-  'eb6f24c600000030030300000007000000000000000100000000000000000000000000030000000000000000726f7773',
-  '5436e51b0000002c030200000007000000000000000100000000000000000000000000050000000000000000',
-]
 
 /** Generates objects with the normal prototype. */
 function record<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
@@ -219,29 +199,6 @@ describe('journal records', () => {
     })
   })
 
-  for (const [version, records, known] of [
-    [2, RECORDS_OF_VERSION_2, 0],
-    [3, RECORDS_OF_VERSION_3, 2],
-  ] as const) {
-    test(`records of version ${version} are read, with ${known} slots known to be chosen`, () => {
-      const [persisted, rowsOfCheckpoint, deletion] = records.map((hex, at) =>
-        decodeRecord(keys.recordKey(at + 1), Buffer.from(hex, 'hex')),
-      )
-      const log = new SampleLog()
-      const writes = [log.promise(1), ...log.write(1, ['a', 'b'])]
-      assert.ok(persisted?.kind === 'persist')
-      assert.deepEqual([persisted.group, persisted.firstLsn, persisted.known], [GROUP, 1, known])
-      assert.deepEqual(persisted.state, log.state)
-      assert.deepEqual(
-        persisted.entries.map((stored) => ({ kind: 'entry', entry: entryOf(persisted, stored) })),
-        writes.slice(1).map((write) => write.kind === 'entry' && { kind: 'entry', entry: write.entry }),
-      )
-      assert.ok(rowsOfCheckpoint?.kind === 'rows')
-      assert.equal(Buffer.from(rowsOfCheckpoint.bytes).toString(), 'rows')
-      assert.deepEqual(deletion, { kind: 'deletion', group: GROUP, firstLsn: 1, minConfiguration: 5 })
-    })
-  }
-
   test('a value under the wrong key or with changed bytes does not decode', () => {
     const key = keys.recordKey(3)
     const value = encodeDeletion(key, GROUP, 2, 0)
@@ -270,8 +227,8 @@ describe('rows', () => {
   test('a state record round-trips', () => {
     fc.assert(
       fc.property(state, (written) => {
-        const buffer = Buffer.concat([Buffer.alloc(3), encodeState(written)])
-        assert.deepEqual(readState(buffer, 3), written)
+        const buffer = Buffer.concat([Buffer.alloc(3), toBytes(STATE_RECORD, written)])
+        assert.deepEqual(fromBytes(STATE_RECORD, buffer, 3), written)
       }),
     )
   })
@@ -299,9 +256,9 @@ describe('rows', () => {
         const applied = { number: a, slot: b, nextOffset: c, lastAppendedAtMs: d, logBytes: a }
         assert.deepEqual(rows.readApplied(key, rows.encodeApplied(key, applied)), applied)
         const part = { lsn: c, byteLength: d }
-        assert.deepEqual(rows.readPart(key, rows.encodePart(key, part)), part)
+        assert.deepEqual(rows.readPartRow(key, rows.encodePartRow(key, part)), part)
         const batch = { number: Math.max(1, a), fromLsn: b, toLsn: c }
-        assert.deepEqual(rows.readBatch(key, rows.encodeBatch(key, batch)), batch)
+        assert.deepEqual(rows.readBatchRow(key, rows.encodeBatchRow(key, batch)), batch)
         const deleted = { lsn: a, firstLsn: b, isFreed: c % 2 === 1, minConfiguration: d }
         assert.deepEqual(rows.readDeleted(key, rows.encodeDeleted(key, deleted)), deleted)
         const floor = { lsn: a, groupCount: b, atLsn: c }

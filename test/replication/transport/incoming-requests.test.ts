@@ -8,14 +8,13 @@ import { IncomingRequests } from '../../../src/replication/transport/incoming-re
 import { flushTag } from '../../../src/replication/transport/lanes/flush.ts'
 import {
   encodeFrame,
-  FRAME_TYPE,
+  FRAME,
   framesOf,
   type EncodedFrame,
   type ReceivedFrame,
 } from '../../../src/replication/transport/codec/frames.ts'
 import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../../src/replication/transport/limits.ts'
 import { QuietLog } from '../../../src/replication/transport/quiet-log.ts'
-import { encodeCancel, encodeRequest } from '../../../src/replication/transport/codec/request-codec.ts'
 import { brokerId } from '../../../src/base/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
@@ -23,9 +22,7 @@ import { startBroker, TEST_SECRET } from '../../support/http-cluster.ts'
 const SILENT = new QuietLog({ info: () => undefined, warn: () => undefined })
 
 function requestFrame(id: number, deadlineMs = 60_000): EncodedFrame {
-  return encodeFrame(1, FRAME_TYPE.REQUEST, (writer) =>
-    encodeRequest(writer, { id, deadlineMs, kind: 'wait' }, Buffer.from('x')),
-  )
+  return encodeFrame(1, FRAME.REQUEST, { id, deadlineMs, kind: 'wait', body: Buffer.from('x') })
 }
 
 function received(frame: EncodedFrame): ReceivedFrame {
@@ -51,10 +48,10 @@ test('a peer may have 10,000 requests running; one more is answered overloaded, 
   assert.equal(running, OUTSTANDING_REQUESTS_MAX)
   assert.deepEqual(
     replies.map(({ type }) => type),
-    [FRAME_TYPE.ERROR],
+    [FRAME.FAILURE.type],
   )
   assert.match(String(replies[0]?.payload), /overloaded/)
-  requests.receive(received(encodeFrame(0, FRAME_TYPE.CANCEL, (writer) => encodeCancel(writer, 5))))
+  requests.receive(received(encodeFrame(0, FRAME.CANCEL, { id: 5 })))
   requests.receive(received(requestFrame(OUTSTANDING_REQUESTS_MAX + 2)))
   assert.equal(running, OUTSTANDING_REQUESTS_MAX + 1)
   requests.close()

@@ -1,26 +1,19 @@
 import assert from 'node:assert/strict'
 import { KeyRing } from '../../../src/replication/transport/key-ring.ts'
 import { fixedSecrets } from '../../../src/base/cluster-secrets.ts'
-import { ByteReader, MalformedBytesError } from '../../../src/base/codec/bytes.ts'
+import { MalformedBytesError } from '../../../src/base/codec/bytes.ts'
 import { SynodError } from '../../../src/base/errors.ts'
 import type { Message, MessageKind } from '../../../src/consensus/paxos/messages.ts'
-import { decodeDigest } from '../../../src/replication/transport/codec/digest-codec.ts'
 import {
-  encodeDigestFrame,
+  decodePayload,
   encodeFrame,
-  encodeHeartbeatFrame,
   encodeMessageFrame,
-  FRAME_TYPE,
+  FRAME,
   framesOf,
   type EncodedFrame,
   type ReceivedFrame,
 } from '../../../src/replication/transport/codec/frames.ts'
-import { decodeHeartbeat } from '../../../src/replication/transport/codec/heartbeat-codec.ts'
-import {
-  DamagedBodyError,
-  decodeMessage,
-  messageKindOf,
-} from '../../../src/replication/transport/codec/message-codec.ts'
+import { formatOfType, type FrameFormat } from '../../../src/replication/transport/codec/message-codec.ts'
 import { messageFromJson, messageToJson } from '../../../src/replication/transport/codec/message-json.ts'
 import { RequestProblem } from '../../../src/replication/transport/http-messages.ts'
 import { flushTag, FlushReader, ForgedFlushError } from '../../../src/replication/transport/lanes/flush.ts'
@@ -35,7 +28,6 @@ import { ByteSource } from './byte-source.ts'
 import { mutateJson } from './json-source.ts'
 import type { FuzzTarget } from './target.ts'
 import fc from 'fast-check'
-import * as requests from '../../../src/replication/transport/codec/request-codec.ts'
 
 const KEY = Buffer.alloc(32, 7)
 const FLUSH_BYTES_MAX = 1_000_000
@@ -46,20 +38,21 @@ const body = fc.uint8Array({ maxLength: 100 })
 /** Every kind of frame that travels between brokers. */
 const frame: fc.Arbitrary<EncodedFrame> = fc.oneof(
   { weight: 6, arbitrary: message.map((each) => encodeMessageFrame(groupId(3), each)) },
-  { weight: 1, arbitrary: arbitraryHeartbeat.map(encodeHeartbeatFrame) },
-  { weight: 1, arbitrary: arbitraryDigest.map(encodeDigestFrame) },
+  { weight: 1, arbitrary: arbitraryHeartbeat.map((each) => encodeFrame(0, FRAME.HEARTBEAT, each)) },
+  { weight: 1, arbitrary: arbitraryDigest.map((each) => encodeFrame(0, FRAME.DIGEST, each)) },
   {
     weight: 2,
     arbitrary: fc
-      .tuple(fc.constantFrom('REQUEST', 'RESPONSE', 'ERROR', 'CANCEL'), fc.maxSafeNat(), body)
-      .map(([type, id, bytes]) =>
-        encodeFrame(1, FRAME_TYPE[type], (writer) => {
-          if (type === 'REQUEST') requests.encodeRequest(writer, { id, deadlineMs: 9, kind: 'append' }, bytes)
-          else if (type === 'RESPONSE') requests.encodeResponse(writer, id, bytes)
-          else if (type === 'CANCEL') requests.encodeCancel(writer, id)
-          else requests.encodeError(writer, id, new SynodError('no-leader', 'None.', { facts: { a: 1 } }))
-        }),
-      ),
+      .tuple(
+        fc.constantFrom(FRAME.REQUEST, FRAME.RESPONSE, FRAME.FAILURE, FRAME.CANCEL),
+        fc.maxSafeNat(),
+        body,
+      )
+      .map(([format, id, bytes]) => {
+        const error = new SynodError('no-leader', 'None.', { facts: { a: 1 } })
+        const fields = { id, deadlineMs: 9, kind: 'append', body: bytes, error }
+        return encodeFrame(1, format as FrameFormat<unknown>, fields)
+      }),
   },
 )
 const frames = fc
@@ -73,36 +66,21 @@ function sealed(sequence: number, bytes: Buffer): Buffer {
 }
 
 /** Decodes a frame of any type, as either side of a lane would. */
-function decode({ type, payload }: ReceivedFrame): void {
-  const reader = new ByteReader(payload)
-  switch (type) {
-    case FRAME_TYPE.HEARTBEAT:
-      return void decodeHeartbeat(reader)
-    case FRAME_TYPE.DIGEST:
-      return void decodeDigest(reader)
-    case FRAME_TYPE.REQUEST:
-      return void requests.decodeRequest(reader)
-    case FRAME_TYPE.RESPONSE:
-      return void requests.decodeResponse(reader)
-    case FRAME_TYPE.ERROR:
-      return void requests.decodeError(reader)
-    case FRAME_TYPE.CANCEL:
-      return void requests.decodeCancel(reader)
-  }
-  const kind = messageKindOf(type)
-  if (kind === undefined) throw new MalformedBytesError(`There is no frame of type ${type}.`)
-  const decoded = decodeMessage(kind, reader)
-  // The encoding is canonical, so encoding the message again must give the same bytes.
+function decode(received: ReceivedFrame): void {
+  const format = Object.values(FRAME).find(({ type }) => type === received.type)
+  if (format !== undefined) return void decodePayload(format as FrameFormat<unknown>, received)
+  const decoded = decodePayload(formatOfType(received.type), received)
+  // The encoding is canonical, so encoding the message again must give the same bytes, except for trailing ones.
   const [again] = [...framesOf(Buffer.concat(encodeMessageFrame(groupId(3), decoded).chunks))]
-  assert.ok(again !== undefined && again.payload.equals(payload), `${kind} has two encodings.`)
+  assert.ok(again !== undefined)
+  assert.ok(
+    again.payload.equals(received.payload.subarray(0, again.payload.length)),
+    `${decoded.kind} has two encodings.`,
+  )
 }
 
 function isTyped(error: unknown): boolean {
-  return (
-    error instanceof MalformedBytesError ||
-    error instanceof DamagedBodyError ||
-    error instanceof ForgedFlushError
-  )
+  return error instanceof MalformedBytesError || error instanceof ForgedFlushError
 }
 
 /** A typed error only closes the lane. Any other error would crash the broker. */

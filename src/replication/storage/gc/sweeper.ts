@@ -3,7 +3,7 @@ import type { Collector } from './collector.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
 import { deletedKey, groupNumberOf, groupRange, INDEX_TAG } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import { encodeDeleted, readPart, readRun, runBytes, type DeletedRow } from '../index/rows.ts'
+import { encodeDeleted, readPartRow, readRun, runBytes, type DeletedRow } from '../index/rows.ts'
 import { freeTrimmed, type Budget } from './trimmer.ts'
 
 /** Compacting a group's index ranges pays off from this many rows (about 1 MiB). */
@@ -106,7 +106,7 @@ export class Sweeper {
         for (const { key, value } of rows) {
           const run = tag === RUN || tag === REPAIRED ? readRun(key, groupNumberOf(key), value) : undefined
           if (run !== undefined) pending.addGarbage(run.lsn, runBytes(run))
-          const part = tag === CHECKPOINT ? readPart(key, value) : undefined
+          const part = tag === CHECKPOINT ? readPartRow(key, value) : undefined
           if (part !== undefined) pending.addGarbage(part.lsn, part.byteLength)
         }
         if (rows.length < page.length) return false

@@ -3,7 +3,7 @@ import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
 import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { marksEnd, readMarkRow } from '../index/mark-rows.ts'
-import { readPart, readRun, runBytes } from '../index/rows.ts'
+import { readPartRow, readRun, runBytes } from '../index/rows.ts'
 
 /** Checkpoint parts examined per group and step. A group has at most four checkpoints. */
 const PART_PAGE_COUNT = 1_024
@@ -55,7 +55,7 @@ async function freeParts(
   const range = { ...groupRange(INDEX_TAG.CHECKPOINT, group), countMax: PART_PAGE_COUNT }
   for (const { key, value } of await base.scan(range)) {
     if (named.has(groupNumberOf(key))) continue
-    const part = readPart(key, value)
+    const part = readPartRow(key, value)
     if (part !== undefined && part.lsn > stateLsn) continue
     operations.push({ type: 'del', key })
     if (part !== undefined) index.pending.addGarbage(part.lsn, part.byteLength)

@@ -28,8 +28,8 @@ import {
   encodeGarbage,
   encodeHead,
   encodeMachineValue,
-  encodePart,
-  readPart,
+  encodePartRow,
+  readPartRow,
   readRun,
   runBytes,
   runEntry,
@@ -94,7 +94,7 @@ function putRows(group: GroupId, changes: GroupChanges, number: number, puts: Op
   }
   for (const part of changes.parts) {
     const key = checkpointKey(group, part.slot, part.part)
-    puts.push({ type: 'put', key, value: encodePart(key, part) })
+    puts.push({ type: 'put', key, value: encodePartRow(key, part) })
   }
 }
 
@@ -137,7 +137,7 @@ async function dropReplaced(base: KeyValue, { layer, group, changes, operations 
     const key = keys[index]
     const value = values[index]
     const name = `${part.slot}.${part.part}`
-    const known = newest.get(name) ?? (key && value ? readPart(key, value) : undefined)
+    const known = newest.get(name) ?? (key && value ? readPartRow(key, value) : undefined)
     if (known !== undefined && known.lsn < part.lsn) layer.addGarbage(known.lsn, known.byteLength)
     newest.set(name, part)
   })

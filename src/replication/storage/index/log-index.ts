@@ -13,7 +13,7 @@ import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
 import { BASE_NUMBER, batchKey, INDEX_TAG, tagRange } from '../keys.ts'
 import type { AppliedState } from '../log-store.ts'
 import { resolveLayer, type FrozenLog } from './index-resolve.ts'
-import { DISTRUSTED, encodeBatch, runBytes, type IndexedPersist, type DeletedRow } from './rows.ts'
+import { DISTRUSTED, encodeBatchRow, runBytes, type IndexedPersist, type DeletedRow } from './rows.ts'
 
 /** The batch number and LSN up to which the index is known to be complete. */
 export interface Trust {
@@ -195,7 +195,7 @@ export class LogIndex {
       operations.push({
         type: 'put',
         key: own,
-        value: encodeBatch(own, { number, fromLsn: this.#flushedLsn, toLsn }),
+        value: encodeBatchRow(own, { number, fromLsn: this.#flushedLsn, toLsn }),
       })
       if (this.settled.number <= this.#base.number) return
       for (const operation of batchRowDeletes(this.#base.number + 1, this.settled.number))
@@ -209,7 +209,7 @@ export class LogIndex {
     const key = batchKey(BASE_NUMBER)
     const { number, lsn } = this.#base
     const row = { number, fromLsn: this.#isDistrusted ? DISTRUSTED : 0, toLsn: lsn }
-    return { type: 'put', key, value: encodeBatch(key, row) }
+    return { type: 'put', key, value: encodeBatchRow(key, row) }
   }
 
   #written(batch: Trust, operations: readonly Operation[]): void {

@@ -1,13 +1,15 @@
-import { asBuffer, readU64, writeU64 } from '../../../base/codec/bytes.ts'
-import type { Slot } from '../../../base/ids.ts'
+import { repeated, struct, u64 } from '../../../base/codec/layout.ts'
+import { SLOT } from '../../paxos-codec.ts'
 import type { Operation } from '../key-value.ts'
-import { groupNumberOf, markKey, isSealed, seal, SEAL_BYTES } from '../keys.ts'
+import { groupNumberOf, markKey, sealed } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'
 
 /** A trade-off: each put has a high fixed cost, but a read decodes the whole row. */
 export const MARKS_PER_ROW = 32
-/** Slot, record count, time. */
-const MARK_BYTES = 24
+
+const [encodeMarks, readMarks] = sealed(
+  repeated(struct<Omit<OffsetMark, 'baseOffset'>>({ slot: SLOT, recordCount: u64, appendedAtMs: u64 })),
+)
 
 /** Packs contiguous marks into rows. The key holds the first offset, and the record counts give the others. */
 export function markPuts(group: number, marks: readonly OffsetMark[]): readonly Operation[] {
@@ -30,35 +32,16 @@ function rowFrom(marks: readonly OffsetMark[], from: number): readonly OffsetMar
   return marks.slice(from, below)
 }
 
-function encodeMarks(key: Uint8Array, marks: readonly OffsetMark[]): Buffer {
-  const value = Buffer.allocUnsafe(SEAL_BYTES + MARK_BYTES * marks.length)
-  marks.forEach(({ slot, recordCount, appendedAtMs }, index) => {
-    const at = SEAL_BYTES + MARK_BYTES * index
-    writeU64(value, slot, at)
-    writeU64(value, recordCount, at + 8)
-    writeU64(value, appendedAtMs, at + 16)
-  })
-  return seal(key, value)
-}
-
-/** Returns undefined if the row fails its checksum. */
+/** Returns undefined if the row is damaged. */
 export function readMarkRow(key: Uint8Array, bytes: Uint8Array): readonly OffsetMark[] | undefined {
-  const value = asBuffer(bytes)
-  const count = (value.length - SEAL_BYTES) / MARK_BYTES
-  if (!Number.isInteger(count) || count < 1 || !isSealed(key, value)) return undefined
-  const marks: OffsetMark[] = []
-  let baseOffset = groupNumberOf(key)
-  for (let at = SEAL_BYTES; at < value.length; at += MARK_BYTES) {
-    const recordCount = readU64(value, at + 8)
-    marks.push({
-      slot: readU64(value, at) as Slot,
-      baseOffset,
-      recordCount,
-      appendedAtMs: readU64(value, at + 16),
-    })
-    baseOffset += recordCount
-  }
-  return marks
+  const stored = readMarks(key, bytes)
+  if (stored === undefined || stored.length === 0) return undefined
+  let nextOffset = groupNumberOf(key)
+  return stored.map(({ slot, recordCount, appendedAtMs }) => {
+    const baseOffset = nextOffset
+    nextOffset += recordCount
+    return { slot, baseOffset, recordCount, appendedAtMs }
+  })
 }
 
 /** The offset after the last mark's records. */

@@ -1,10 +1,11 @@
-import { asBuffer, readU64, writeU64, ByteReader, ByteWriter } from '../../../base/codec/bytes.ts'
-import { BALLOT_BYTES, readBallot, readState, writeBallot, encodeState } from '../../paxos-codec.ts'
+import { asBuffer, readU64, ByteReader, ByteWriter } from '../../../base/codec/bytes.ts'
+import { checked, mapped, remainingBytes, struct, u32, u64 } from '../../../base/codec/layout.ts'
+import { BALLOT, BALLOT_BYTES, STATE_RECORD } from '../../paxos-codec.ts'
 import type { Ballot } from '../../../consensus/paxos/ballot.ts'
 import type { StateRecord } from '../../../consensus/paxos/state.ts'
 import type { GroupId } from '../../../base/ids.ts'
 import type { PersistParts } from '../journal/journal-record.ts'
-import { isSealed, seal, SEAL_BYTES, repairedKey, runKey } from '../keys.ts'
+import { isSealed, seal, SEAL_BYTES, sealed, repairedKey, runKey } from '../keys.ts'
 
 /* Encodings of index values and of the journal's floor. Every reader returns undefined on a checksum mismatch. */
 
@@ -72,103 +73,50 @@ export interface RunEntry {
   readonly bodyLength: number
 }
 
-function encodeNumbers(key: Uint8Array, numbers: readonly number[]): Buffer {
-  const value = Buffer.allocUnsafe(SEAL_BYTES + 8 * numbers.length)
-  numbers.forEach((number, index) => writeU64(value, number, SEAL_BYTES + 8 * index))
-  return seal(key, value)
-}
+export const [encodeBatchRow, readBatchRow] = sealed(
+  checked(
+    struct<BatchRow>({ number: u64, fromLsn: u64, toLsn: u64 }),
+    ({ number, fromLsn }) => number > 0 || fromLsn === DISTRUSTED,
+    'A row has the number 0 only as a marker of damage.',
+  ),
+)
 
-/** Exactly `count` numbers, or undefined. */
-function readNumbers(key: Uint8Array, bytes: Uint8Array, count: number): readonly number[] | undefined {
-  const value = asBuffer(bytes)
-  if (value.length !== SEAL_BYTES + 8 * count || !isSealed(key, value)) return undefined
-  return Array.from({ length: count }, (_, index) => readU64(value, SEAL_BYTES + 8 * index))
-}
+export const [encodeFloor, readFloor] = sealed(struct<Floor>({ lsn: u64, groupCount: u64, atLsn: u64 }))
 
-export const encodeBatch = (key: Uint8Array, row: BatchRow): Buffer =>
-  encodeNumbers(key, [row.number, row.fromLsn, row.toLsn])
+export const [encodeApplied, readApplied] = sealed(
+  struct<AppliedRow>({ number: u64, slot: u64, nextOffset: u64, lastAppendedAtMs: u64, logBytes: u64 }),
+)
 
-export function readBatch(key: Uint8Array, bytes: Uint8Array): BatchRow | undefined {
-  const [number = 0, fromLsn = 0, toLsn = 0] = readNumbers(key, bytes, 3) ?? []
-  // A base row with number 0 is valid only as a marker of damage.
-  return number === 0 && fromLsn !== DISTRUSTED ? undefined : { number, fromLsn, toLsn }
-}
+export const [encodePartRow, readPartRow] = sealed(struct<PartRow>({ lsn: u64, byteLength: u64 }))
 
-export const encodeFloor = (key: Uint8Array, floor: Floor): Buffer =>
-  encodeNumbers(key, [floor.lsn, floor.groupCount, floor.atLsn])
-
-export function readFloor(key: Uint8Array, bytes: Uint8Array): Floor | undefined {
-  const numbers = readNumbers(key, bytes, 3)
-  if (numbers === undefined) return undefined
-  const [lsn = 0, groupCount = 0, atLsn = 0] = numbers
-  return { lsn, groupCount, atLsn }
-}
-
-export const encodeApplied = (key: Uint8Array, row: AppliedRow): Buffer =>
-  encodeNumbers(key, [row.number, row.slot, row.nextOffset, row.lastAppendedAtMs, row.logBytes])
-
-export function readApplied(key: Uint8Array, bytes: Uint8Array): AppliedRow | undefined {
-  const numbers = readNumbers(key, bytes, 5)
-  if (numbers === undefined) return undefined
-  const [number = 0, slot = 0, nextOffset = 0, lastAppendedAtMs = 0, logBytes = 0] = numbers
-  return { number, slot, nextOffset, lastAppendedAtMs, logBytes }
-}
-
-export const encodePart = (key: Uint8Array, row: PartRow): Buffer =>
-  encodeNumbers(key, [row.lsn, row.byteLength])
-
-export function readPart(key: Uint8Array, bytes: Uint8Array): PartRow | undefined {
-  const numbers = readNumbers(key, bytes, 2)
-  if (numbers === undefined) return undefined
-  const [lsn = 0, byteLength = 0] = numbers
-  return { lsn, byteLength }
-}
-
-export const encodeDeleted = (key: Uint8Array, row: DeletedRow): Buffer =>
-  encodeNumbers(key, [row.lsn, row.firstLsn, row.isFreed ? 1 : 0, row.minConfiguration])
-
-/** Older rows have no `minConfiguration`, because all deletions were permanent. */
-export function readDeleted(key: Uint8Array, bytes: Uint8Array): DeletedRow | undefined {
-  const numbers = readNumbers(key, bytes, 4) ?? readNumbers(key, bytes, 3)
-  if (numbers === undefined) return undefined
-  const [lsn = 0, firstLsn = 0, freed = 0, minConfiguration = 0] = numbers
-  return { lsn, firstLsn, isFreed: freed === 1, minConfiguration }
-}
+export const [encodeDeleted, readDeleted] = sealed(
+  struct<DeletedRow>({
+    lsn: u64,
+    firstLsn: u64,
+    isFreed: mapped<boolean, number>(u64, Number, Boolean),
+    minConfiguration: u64,
+  }),
+)
 
 /** A garbage row marks a superseded journal record and holds its approximate size. */
-export const encodeGarbage = (key: Uint8Array, valueBytes: number): Buffer => encodeNumbers(key, [valueBytes])
+export const [encodeGarbage, readGarbage] = sealed(u64)
 
-export function readGarbage(key: Uint8Array, bytes: Uint8Array): number | undefined {
-  return readNumbers(key, bytes, 1)?.[0]
-}
+export const [encodeHead, readHead] = sealed(
+  struct<Head>({
+    firstLsn: u64,
+    lastLsn: u64,
+    stateLsn: u64,
+    stateRunFirst: u64,
+    lastSlot: u64,
+    bytes: u64,
+    chain: u32,
+    state: STATE_RECORD,
+  }),
+)
 
-const HEAD_BYTES = SEAL_BYTES + 6 * 8 + 4
+export const [encodeMachineValue, readMachineValue] = sealed(remainingBytes)
 
-export function encodeHead(key: Uint8Array, head: Head): Buffer {
-  const state = encodeState(head.state)
-  const value = Buffer.allocUnsafe(HEAD_BYTES + state.length)
-  const numbers = [head.firstLsn, head.lastLsn, head.stateLsn, head.stateRunFirst, head.lastSlot, head.bytes]
-  numbers.forEach((number, index) => writeU64(value, number, SEAL_BYTES + 8 * index))
-  value.writeUInt32BE(head.chain, HEAD_BYTES - 4)
-  state.copy(value, HEAD_BYTES)
-  return seal(key, value)
-}
-
-export function readHead(key: Uint8Array, bytes: Uint8Array): Head | undefined {
-  const value = asBuffer(bytes)
-  if (value.length < HEAD_BYTES || !isSealed(key, value)) return undefined
-  return {
-    firstLsn: readU64(value, 4),
-    lastLsn: readU64(value, 12),
-    stateLsn: readU64(value, 20),
-    stateRunFirst: readU64(value, 28),
-    lastSlot: readU64(value, 36),
-    bytes: readU64(value, 44),
-    chain: value.readUInt32BE(HEAD_BYTES - 4),
-    state: readState(value, HEAD_BYTES),
-  }
-}
-
+// A run stays in its stored form, and `runEntry` reads single entries of it.
 const RUN_HEAD_BYTES = SEAL_BYTES + 8
 const RUN_ENTRY_BYTES = BALLOT_BYTES + 8
 
@@ -177,7 +125,7 @@ export function encodeRun(key: Uint8Array, lsn: number, entries: readonly RunEnt
   const writer = new ByteWriter(value, SEAL_BYTES)
   writer.u64(lsn)
   for (const entry of entries) {
-    writeBallot(writer, entry.origin)
+    BALLOT.write(writer, entry.origin)
     writer.u32(entry.chain)
     writer.u32(entry.bodyLength)
   }
@@ -209,19 +157,7 @@ export function runBytes(run: Run): number {
 /** The run must cover the slot. */
 export function runEntry(run: Run, slot: number): RunEntry {
   const reader = new ByteReader(run.value, RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first))
-  return { origin: readBallot(reader), chain: reader.u32(), bodyLength: reader.u32() }
-}
-
-/** Prefixes the value with a checksum. */
-export function encodeMachineValue(key: Uint8Array, machineValue: Uint8Array): Buffer {
-  const value = Buffer.allocUnsafe(SEAL_BYTES + machineValue.length)
-  value.set(machineValue, SEAL_BYTES)
-  return seal(key, value)
-}
-
-export function readMachineValue(key: Uint8Array, bytes: Uint8Array): Uint8Array | undefined {
-  const value = asBuffer(bytes)
-  return isSealed(key, value) ? value.subarray(SEAL_BYTES) : undefined
+  return { origin: BALLOT.read(reader), chain: reader.u32(), bodyLength: reader.u32() }
 }
 
 /** A part of the rows of the checkpoint at `slot`. */

@@ -1,10 +1,10 @@
 import { crc32 } from 'node:zlib'
 import { asBuffer, readU64, writeU64, ByteReader, ByteWriter } from '../../../base/codec/bytes.ts'
+import { toBytes } from '../../../base/codec/layout.ts'
 import {
-  readState,
   ENTRY_HEADER_BYTES,
-  encodeState,
   readEntryHeader,
+  STATE_RECORD,
   writeEntryHeader,
   type EntryHeader,
 } from '../../paxos-codec.ts'
@@ -14,6 +14,7 @@ import type { Entry, StateRecord } from '../../../consensus/paxos/state.ts'
 import { NO_SLOT, type GroupId, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { isSealed, seal } from '../keys.ts'
+import { DataFolderError } from '../storage-errors.ts'
 
 /*
  * Journal value, big-endian. The seal covers the header, and the header holds the checksum of each body.
@@ -27,13 +28,12 @@ import { isSealed, seal } from '../keys.ts'
  *
  * A checkpoint part stores its number as the entry count and the checkpoint's slot as the first slot. Its bytes count
  * as header. A deletion stores `minConfiguration` as the first slot.
- * Version 3 lacks the upper bits of the group. Version 2 also lacks `known`.
  */
 const VERSION = 4
 const RECORD_KIND = { PERSIST: 1, DELETION: 2, ROWS: 3, START: 4, REPAIR: 5 } as const
 const FIXED_BYTES = 46
-const FIXED_BYTES_OF_3 = 44
-const FIXED_BYTES_OF_2 = 36
+const VERSION_AT = 8
+
 /** An entry's header, and the position of its body in the journal value. */
 export interface StoredEntry extends EntryHeader {
   readonly bodyAt: number
@@ -128,7 +128,7 @@ export function encodePersist(
 ): Buffer {
   const { state, known, entries, isRepair, rows } = parts
   if (rows !== undefined) return encodeRows(key, group, firstLsn, rows)
-  const stateBytes = state && encodeState(state)
+  const stateBytes = state && toBytes(STATE_RECORD, state)
   const stateLength = stateBytes?.length ?? 0
   invariant(stateLength <= 0xffff, 'A state record fits 64 KiB.')
   const headerLength = FIXED_BYTES + stateLength + ENTRY_HEADER_BYTES * entries.length
@@ -183,21 +183,21 @@ export function encodeStart(key: Uint8Array): Buffer {
   return seal(key, value)
 }
 
-/** Returns undefined if the header is damaged. `entryOf` verifies the bodies. */
+/**
+ * Returns undefined if the header is damaged. `entryOf` verifies the bodies. Throws DataFolderError for an intact record of
+ * another version, which must not pass for damage: a damaged store is set aside.
+ */
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord | undefined {
   const value = asBuffer(bytes)
-  if (value.length < FIXED_BYTES_OF_2) return undefined
+  if (value.length <= VERSION_AT) return undefined
   const headerLength = value.readUInt32BE(4)
-  if (headerLength < FIXED_BYTES_OF_2 || !isSealed(key, value, headerLength)) return undefined
-  const version = value[8] ?? 0
-  invariant(
-    version >= 2 && version <= VERSION,
-    'The journal has a record of a version that this Synod does not know.',
-    version,
-  )
-  const fixedBytes = version === 2 ? FIXED_BYTES_OF_2 : version === 3 ? FIXED_BYTES_OF_3 : FIXED_BYTES
-  const upperHalf = version === VERSION ? value.readUInt16BE(FIXED_BYTES_OF_3) : 0
-  const group = (upperHalf * 2 ** 32 + value.readUInt32BE(10)) as GroupId
+  if (headerLength <= VERSION_AT || !isSealed(key, value, headerLength)) return undefined
+  if (value[VERSION_AT] !== VERSION) {
+    throw new DataFolderError(
+      `The journal has records of version ${value[VERSION_AT]}, but this Synod reads only version ${VERSION}: start the version of Synod that wrote this data folder.`,
+    )
+  }
+  const group = (value.readUInt16BE(44) * 2 ** 32 + value.readUInt32BE(10)) as GroupId
   const firstLsn = readU64(value, 14)
   if (value[9] === RECORD_KIND.START) return { kind: 'start' }
   if (value[9] === RECORD_KIND.DELETION)
@@ -207,13 +207,13 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord 
   const firstSlot = readU64(value, 28)
   if (value[9] === RECORD_KIND.ROWS) {
     if (headerLength !== value.length) return undefined
-    const bytes = value.subarray(fixedBytes)
+    const bytes = value.subarray(FIXED_BYTES)
     return { kind: 'rows', group, firstLsn, slot: firstSlot as Slot, part: count, bytes }
   }
-  const known = version === 2 ? NO_SLOT : (readU64(value, 36) as Slot)
-  const state = stateLength === 0 ? undefined : readState(value, fixedBytes)
+  const known = readU64(value, 36) as Slot
+  const reader = new ByteReader(value, FIXED_BYTES)
+  const state = stateLength === 0 ? undefined : STATE_RECORD.read(reader)
   const entries: StoredEntry[] = []
-  const reader = new ByteReader(value, fixedBytes + stateLength)
   let bodyAt = headerLength
   for (let index = 0; index < count; index++) {
     const { slot, kind, origin, recordCount, crc, chain, bodyLength } = readEntryHeader(
@@ -252,9 +252,9 @@ function writeFixed(
   },
 ): void {
   value.writeUInt32BE(head.headerLength, 4)
-  value[8] = VERSION
+  value[VERSION_AT] = VERSION
   value[9] = head.kind
   value.writeUInt32BE(head.group % 2 ** 32, 10)
   writeU64(value, head.firstLsn, 14)
-  value.writeUInt16BE(Math.floor(head.group / 2 ** 32), FIXED_BYTES_OF_3)
+  value.writeUInt16BE(Math.floor(head.group / 2 ** 32), 44)
 }

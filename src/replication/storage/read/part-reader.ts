@@ -8,7 +8,7 @@ import type { KeyValue } from '../key-value.ts'
 import { checkpointKey, recordKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import type { Row } from '../log-store.ts'
-import { readPart as readPartRow, type PartRow } from '../index/rows.ts'
+import { readPartRow, type PartRow } from '../index/rows.ts'
 import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
 
 export interface PartId {

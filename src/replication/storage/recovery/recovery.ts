@@ -127,11 +127,16 @@ async function findFloor(journal: KeyValue): Promise<Floor> {
   return floor
 }
 
-/** Returns 0 for an empty journal. The newest key is never deleted (../gc/collector.ts). */
+/**
+ * Returns 0 for an empty journal. The newest key is never deleted (../gc/collector.ts). Throws DataFolderError if another
+ * version wrote the journal, so call it before changing anything.
+ */
 async function findLastLsn(journal: KeyValue): Promise<number> {
   const range = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   const [newest] = await journal.scan({ ...range, reverse: true, countMax: 1 })
-  return newest === undefined ? 0 : numberOf(newest.key)
+  if (newest === undefined) return 0
+  decodeRecord(newest.key, newest.value)
+  return numberOf(newest.key)
 }
 
 /** Skips trailing startup records, so that repeated restarts cannot hide lost writes. */

@@ -15,9 +15,9 @@ import {
 import type { Trust } from '../index/log-index.ts'
 import {
   DISTRUSTED,
-  encodeBatch,
+  encodeBatchRow,
   readApplied,
-  readBatch,
+  readBatchRow,
   readDeleted,
   readHead,
   readRun,
@@ -87,7 +87,7 @@ export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<voi
   const operations: Operation[] =
     number === 0
       ? [...deletes, { type: 'del', key }]
-      : [...deletes, { type: 'put', key, value: encodeBatch(key, { number, fromLsn: 0, toLsn: 0 }) }]
+      : [...deletes, { type: 'put', key, value: encodeBatchRow(key, { number, fromLsn: 0, toLsn: 0 }) }]
   await base.batch(operations, { sync: true })
   const { HEAD, DELETED, GARBAGE, RUN, CHECKPOINT, REPAIRED } = INDEX_TAG
   for (const tag of [HEAD, DELETED, GARBAGE, RUN, CHECKPOINT, REPAIRED])
@@ -142,7 +142,7 @@ function collectRepair(collected: Collected, key: Uint8Array, value: Uint8Array)
 
 function collectRow(collected: Collected, key: Uint8Array, value: Uint8Array): void {
   if (tagOf(key) === INDEX_TAG.BATCH) {
-    const row = readBatch(key, value)
+    const row = readBatchRow(key, value)
     if (row === undefined) collected.isDamaged = true
     else if (numberOf(key) === BASE_NUMBER) {
       collected.base = row
@@ -151,7 +151,6 @@ function collectRow(collected: Collected, key: Uint8Array, value: Uint8Array): v
     if (row === undefined || numberOf(key) !== BASE_NUMBER) collected.batchKeys.push(key)
     return
   }
-  // An index in the old format, with shorter group numbers, must be rebuilt.
   if (key.length !== GROUP_KEY_BYTES) return void (collected.isDamaged = true)
   const group = groupOf(key) as GroupId
   const isKept =

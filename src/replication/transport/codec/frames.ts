@@ -1,22 +1,31 @@
-import { MalformedBytesError, ByteWriter } from '../../../base/codec/bytes.ts'
-import type { Heartbeat } from '../../../consensus/detector/heartbeat.ts'
+import { ByteReader, ByteWriter, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { bounded, branded, listOf, oneOf, struct, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import type { Message, MessageKind } from '../../../consensus/paxos/messages.ts'
-import type { Digest } from '../../digest.ts'
+import { DIGEST_POSITIONS_MAX, type AppliedPosition, type Digest } from '../../digest.ts'
+import { SLOT } from '../../paxos-codec.ts'
 import { groupId, type GroupId } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { CONTROL_MESSAGE_BYTES_MAX, FRAME_BYTES_MAX, type LaneName } from '../limits.ts'
-import { encodeDigest } from './digest-codec.ts'
-import { encodeHeartbeat } from './heartbeat-codec.ts'
-import { encodeMessage, MESSAGE_TYPES } from './message-codec.ts'
+import { HEARTBEAT } from './heartbeat-codec.ts'
+import { formatOfKind, type FrameFormat } from './message-codec.ts'
+import { CANCEL, FAILURE, REQUEST, RESPONSE } from './request-codec.ts'
 
-/** Type bytes of all frames except Paxos messages, which are in `message-codec.ts`. Do not renumber them. */
-export const FRAME_TYPE = {
-  HEARTBEAT: 64,
-  DIGEST: 65,
-  REQUEST: 80,
-  RESPONSE: 81,
-  ERROR: 82,
-  CANCEL: 83,
+const DIGEST = struct<Digest>({
+  kind: oneOf(['probe', 'reply', 'ack']),
+  positions: listOf(
+    bounded(u8, 0, DIGEST_POSITIONS_MAX),
+    struct<AppliedPosition>({ group: branded<GroupId>(u32), slot: SLOT, chain: u32, nextOffset: u64 }),
+  ),
+})
+
+/** All frames except Paxos messages, which are in `message-codec.ts`. Never change or reuse a type. */
+export const FRAME = {
+  HEARTBEAT: { type: 64, layout: HEARTBEAT },
+  DIGEST: { type: 65, layout: DIGEST },
+  REQUEST: { type: 80, layout: REQUEST },
+  RESPONSE: { type: 81, layout: RESPONSE },
+  FAILURE: { type: 82, layout: FAILURE },
+  CANCEL: { type: 83, layout: CANCEL },
 } as const
 
 /** `u32 length | u32 group | u8 type`. The length excludes its own four bytes. */
@@ -41,13 +50,17 @@ export interface ReceivedFrame {
   readonly payload: Buffer
 }
 
-/** Throws `FrameTooLargeError`. */
-export function encodeFrame(group: number, type: number, write: (writer: ByteWriter) => void): EncodedFrame {
+/** Does not copy large byte arrays. Throws `FrameTooLargeError`. */
+export function encodeFrame<Payload>(
+  group: number,
+  { type, layout }: FrameFormat<Payload>,
+  payload: NoInfer<Payload>,
+): EncodedFrame {
   const writer = new ByteWriter()
   writer.u32(0)
   writer.u32(group)
   writer.u8(type)
-  write(writer)
+  layout.write(writer, payload)
   const byteLength = writer.byteLength
   if (byteLength > FRAME_BYTES_MAX) {
     throw new FrameTooLargeError(`A frame of ${byteLength} bytes exceeds the limit of ${FRAME_BYTES_MAX}.`)
@@ -60,15 +73,15 @@ export function encodeFrame(group: number, type: number, write: (writer: ByteWri
 }
 
 export function encodeMessageFrame(group: GroupId, message: Message): EncodedFrame {
-  return encodeFrame(group, MESSAGE_TYPES[message.kind], (writer) => encodeMessage(writer, message))
+  return encodeFrame(group, formatOfKind(message.kind), message)
 }
 
-export function encodeHeartbeatFrame(heartbeat: Heartbeat): EncodedFrame {
-  return encodeFrame(0, FRAME_TYPE.HEARTBEAT, (writer) => encodeHeartbeat(writer, heartbeat))
-}
-
-export function encodeDigestFrame(digest: Digest): EncodedFrame {
-  return encodeFrame(0, FRAME_TYPE.DIGEST, (writer) => encodeDigest(writer, digest))
+/**
+ * Ignores the bytes after the known fields, so that a later version can add some. Byte arrays are views of the frame. Throws
+ * `MalformedBytesError`.
+ */
+export function decodePayload<Payload>({ layout }: FrameFormat<Payload>, frame: ReceivedFrame): Payload {
+  return layout.read(new ByteReader(frame.payload))
 }
 
 /** Splits a verified flush into frames. Throws `MalformedBytesError` at a truncated frame. */

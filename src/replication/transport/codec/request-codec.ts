@@ -1,83 +1,54 @@
 import { isErrorCode } from '../../../base/error-codes.ts'
-import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/codec/bytes.ts'
+import { asBuffer, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { mapped, remainingBytes, shortText, struct, u32, u64 } from '../../../base/codec/layout.ts'
 import { SynodError, type ErrorCode, type ErrorFacts } from '../../../base/errors.ts'
 
-/** The header of a request on the `fwd` lane. */
-export interface RequestHeader {
-  /** Chosen by the sender. Unique within a session. */
-  readonly id: number
+/** A request on the `fwd` lane. Its `id` is chosen by the sender, and is unique within a session. */
+export const REQUEST = struct({
+  id: u64,
   /** The time remaining when the request was sent. It is relative, so clocks need not agree. */
-  readonly deadlineMs: number
-  readonly kind: string
-}
-
-/** A larger error is sent without its facts. */
-const ERROR_BYTES_MAX = 64 * 1024
-
-export function encodeRequest(writer: ByteWriter, header: RequestHeader, body: Uint8Array): void {
-  writer.u64(header.id)
-  writer.u32(header.deadlineMs)
-  writer.shortText(header.kind)
-  writer.bytes(body)
-}
+  deadlineMs: u32,
+  kind: shortText,
+  body: remainingBytes,
+})
 
 /** Position of `deadlineMs` in an encoded request, so that it can be updated just before sending. */
 export const REQUEST_DEADLINE_OFFSET = 8
 
-/** The body is a view. Throws `MalformedBytesError`. */
-export function decodeRequest(reader: ByteReader): RequestHeader & { readonly body: Buffer } {
-  return { id: reader.u64(), deadlineMs: reader.u32(), kind: reader.shortText(), body: reader.rest() }
-}
+export const RESPONSE = struct({ id: u64, body: remainingBytes })
 
-export function encodeResponse(writer: ByteWriter, id: number, body: Uint8Array): void {
-  writer.u64(id)
-  writer.bytes(body)
-}
+export const CANCEL = struct({ id: u64 })
 
-/** The body is a view. Throws `MalformedBytesError`. */
-export function decodeResponse(reader: ByteReader): { readonly id: number; readonly body: Buffer } {
-  return { id: reader.u64(), body: reader.rest() }
-}
-
-export function encodeCancel(writer: ByteWriter, id: number): void {
-  writer.u64(id)
-}
-
-/** Throws `MalformedBytesError`. */
-export function decodeCancel(reader: ByteReader): number {
-  const id = reader.u64()
-  reader.expectEnd()
-  return id
-}
+/** The error travels as JSON. Its cause is internal to the sender, and is omitted. */
+export const FAILURE = struct({ id: u64, error: mapped(remainingBytes, errorToBytes, errorFromBytes) })
 
 /**
- * No request has this id. An error with it is the last frame of a stopping broker, and its fact `lastId` is the highest id
- * that the broker has received. Older brokers ignore it.
+ * No request has this id. A failure with it is the last frame of a stopping broker, and its fact `lastId` is the highest id
+ * that the broker has received.
  */
 export const GOODBYE_ID = 0
 
-/** Omits the error's cause, which is internal to the sender. */
-export function encodeError(writer: ByteWriter, id: number, error: SynodError): void {
-  writer.u64(id)
+/** A larger error is sent without its facts. */
+const ERROR_BYTES_MAX = 64 * 1024
+
+function errorToBytes(error: SynodError): Uint8Array {
   const json = errorToJson(error)
   const whole = Buffer.from(JSON.stringify(json))
-  if (whole.length <= ERROR_BYTES_MAX) return writer.bytes(whole)
+  if (whole.length <= ERROR_BYTES_MAX) return whole
   const short = { ...json, detail: json.detail.slice(0, 1_024), hint: json.hint?.slice(0, 1_024), facts: {} }
-  writer.bytes(Buffer.from(JSON.stringify(short)))
+  return Buffer.from(JSON.stringify(short))
 }
 
-/** Throws `MalformedBytesError`. */
-export function decodeError(reader: ByteReader): { readonly id: number; readonly error: SynodError } {
-  const id = reader.u64()
+function errorFromBytes(bytes: Uint8Array): SynodError {
   let json: unknown
   try {
-    json = JSON.parse(reader.rest().toString('utf8'), withoutPrototype)
+    json = JSON.parse(asBuffer(bytes).toString('utf8'), withoutPrototype)
   } catch {
     throw new MalformedBytesError('An error frame contains invalid JSON.')
   }
   const error = errorFromJson(json)
   if (error === undefined) throw new MalformedBytesError('An error frame lacks a code or detail.')
-  return { id, error }
+  return error
 }
 
 export interface ErrorJson {

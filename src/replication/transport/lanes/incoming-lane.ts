@@ -1,10 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { ByteReader, MalformedBytesError } from '../../../base/codec/bytes.ts'
+import { MalformedBytesError } from '../../../base/codec/bytes.ts'
 import type { BrokerId } from '../../../base/ids.ts'
-import { decodeDigest } from '../codec/digest-codec.ts'
-import { FRAME_TYPE, framesOf, type EncodedFrame, type ReceivedFrame } from '../codec/frames.ts'
-import { decodeHeartbeat } from '../codec/heartbeat-codec.ts'
-import { DamagedBodyError, decodeMessage, messageKindOf } from '../codec/message-codec.ts'
+import { decodePayload, FRAME, framesOf, type EncodedFrame, type ReceivedFrame } from '../codec/frames.ts'
+import { damagedEntryOf, formatOfType } from '../codec/message-codec.ts'
 import { IncomingRequests } from '../incoming-requests.ts'
 import {
   FLUSH_BYTES_MAX,
@@ -141,33 +139,23 @@ export class IncomingLane {
 
   #onFrame(frame: ReceivedFrame): void {
     if (this.#requests !== undefined) return this.#requests.receive(frame)
-    const { handlers, context } = this.#options
-    if (frame.type === FRAME_TYPE.HEARTBEAT) {
-      return handlers.onHeartbeat(this.from, decodeHeartbeat(new ByteReader(frame.payload)))
-    }
-    if (frame.type === FRAME_TYPE.DIGEST) {
-      return handlers.onDigest(this.from, decodeDigest(new ByteReader(frame.payload)))
-    }
-    const kind = messageKindOf(frame.type)
-    if (kind === undefined) throw new MalformedBytesError(`Unknown frame type ${frame.type}.`)
-    let message
-    try {
-      message = decodeMessage(kind, new ByteReader(frame.payload))
-    } catch (error) {
-      if (!(error instanceof DamagedBodyError)) throw error
-      context.counters.damagedFrames++
-      const facts = { from: this.from, group: frame.group, kind, reason: error.message }
-      return this.#options.log.warnOnce(
-        `damaged from ${this.from}`,
-        'Dropped a damaged entry from a peer.',
-        facts,
-      )
-    }
-    handlers.onMessage(this.from, frame.group, message)
+    const { handlers, context, log } = this.#options
+    const { from } = this
+    if (frame.type === FRAME.HEARTBEAT.type)
+      return handlers.onHeartbeat(from, decodePayload(FRAME.HEARTBEAT, frame))
+    if (frame.type === FRAME.DIGEST.type) return handlers.onDigest(from, decodePayload(FRAME.DIGEST, frame))
+    const message = decodePayload(formatOfType(frame.type), frame)
+    const damaged = damagedEntryOf(message)
+    if (damaged === undefined) return handlers.onMessage(from, frame.group, message)
+    // The frame itself is well-formed, so the lane stays open.
+    context.counters.damagedFrames++
+    const reason = `The body of slot ${damaged.slot} fails its checksum.`
+    const facts = { from, group: frame.group, kind: message.kind, reason }
+    log.warnOnce(`damaged from ${from}`, 'Dropped a damaged entry from a peer.', facts)
   }
 
   /**
-   * Closes the lane if a response does not fit. A lost response must never check like a request that was not executed.
+   * Closes the lane if a response does not fit. A lost response must never look like a request that was not executed.
    */
   #reply(frame: EncodedFrame): void {
     if (this.#hasEnded) return

@@ -82,7 +82,7 @@ export function sessionKeys(keys: KeyRing, opening: Opening, acceptance: Accepta
   }
 }
 
-/** Call it before checking a proof. Proofs depend on the version, so a mismatch would check like a wrong secret. */
+/** Call it before checking a proof. Proofs depend on the version, so a mismatch would look like a wrong secret. */
 export function requireVersion(request: IncomingMessage): void {
   const version = headerOf(request, HEADER.VERSION)
   if (version === String(PROTOCOL_VERSION)) return

@@ -1,8 +1,7 @@
-import { Buffer } from 'node:buffer'
 import { asBuffer } from '../../../base/codec/bytes.ts'
+import { fixedText, struct, u16, u32, u64 } from '../../../base/codec/layout.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { APPEND, type Decision } from './producers.ts'
-import { readUint53, writeInt53 } from './record-codec.ts'
 import { StateTable } from './state-table.ts'
 import { TimeSteps } from './time-steps.ts'
 
@@ -23,6 +22,15 @@ export interface KeyState {
   readonly appendedAtMs: number
   readonly slot: number
 }
+
+const KEY_STATE = struct<KeyState>({
+  fingerprint: fixedText(32, 'latin1'),
+  checksum: u32,
+  recordCount: u16,
+  baseOffset: u64,
+  appendedAtMs: u64,
+  slot: u64,
+})
 
 export interface KeyClaim {
   readonly fingerprint: Uint8Array
@@ -60,12 +68,7 @@ export class KeyTable extends StateTable<KeyState> {
       window.dedupWindowMs >= 0 && window.dedupWindowCount >= 1,
       'A dedup window is not negative and holds one key.',
     )
-    super(window.dedupWindowCount, {
-      prefix: 2,
-      encode: encodeState,
-      decode: decodeState,
-      slotOf: (state) => state.slot,
-    })
+    super(window.dedupWindowCount, { prefix: 2, layout: KEY_STATE, slotOf: (state) => state.slot })
     this.#window = window
     this.#timeSteps = timeSteps
   }
@@ -88,30 +91,5 @@ export class KeyTable extends StateTable<KeyState> {
       if (left-- === 0 || this.#remembers(state, atMs)) return
       this.delete(key)
     }
-  }
-}
-
-const STATE_BYTES = 62
-
-/** fingerprint 32 | checksum 4 | record count 2 | base offset 8 | appendedAt 8 | slot 8. */
-function encodeState(state: KeyState): Buffer {
-  const row = Buffer.allocUnsafe(STATE_BYTES)
-  row.write(state.fingerprint, 0, 'latin1')
-  let at = row.writeUInt32BE(state.checksum, 32)
-  at = row.writeUInt16BE(state.recordCount, at)
-  writeInt53(row, state.slot, writeInt53(row, state.appendedAtMs, writeInt53(row, state.baseOffset, at)))
-  return row
-}
-
-function decodeState(value: Uint8Array | undefined): KeyState {
-  invariant(value?.length === STATE_BYTES, 'A stored idempotency key has the expected length.')
-  const row = asBuffer(value)
-  return {
-    fingerprint: row.toString('latin1', 0, 32),
-    checksum: row.readUInt32BE(32),
-    recordCount: row.readUInt16BE(36),
-    baseOffset: readUint53(row, 38),
-    appendedAtMs: readUint53(row, 46),
-    slot: readUint53(row, 54),
   }
 }

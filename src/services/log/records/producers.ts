@@ -1,7 +1,4 @@
-import { Buffer } from 'node:buffer'
-import { asBuffer } from '../../../base/codec/bytes.ts'
-import { invariant } from '../../../base/invariant.ts'
-import { readUint53, writeInt53 } from './record-codec.ts'
+import { bounded, listOf, mapped, struct, trailing, u8, u32, u64 } from '../../../base/codec/layout.ts'
 import { StateTable } from './state-table.ts'
 
 /** Producers remembered per group (docs/protocol.md#deduplication). */
@@ -128,65 +125,38 @@ export function afterAppend(
   return claim.gaps === true ? { ...next, storedSeq: Math.max(lastSeq, state?.storedSeq ?? 0) } : next
 }
 
+const NO_OFFSET = Number.MAX_SAFE_INTEGER
+
+const REMEMBERED_BATCH = struct<RememberedBatch>({
+  firstSeq: u64,
+  lastSeq: u64,
+  baseOffset: mapped<number | undefined, number>(
+    u64,
+    (offset) => offset ?? NO_OFFSET,
+    (offset) => (offset === NO_OFFSET ? undefined : offset),
+  ),
+  appendedAtMs: u64,
+  checksum: u32,
+})
+
+const PRODUCER_STATE = mapped(
+  struct<Omit<ProducerState, 'lastSeq'>>({
+    epoch: u64,
+    lastSlot: u64,
+    batches: listOf(bounded(u8, 1, REMEMBERED_BATCHES_MAX), REMEMBERED_BATCH),
+    storedSeq: trailing(u64),
+  }),
+  (state: ProducerState) => state,
+  ({ storedSeq, ...state }) => ({
+    ...state,
+    lastSeq: state.batches.at(-1)!.lastSeq,
+    ...(storedSeq !== undefined && { storedSeq }),
+  }),
+)
+
 /** The producers of one partition. */
 export class ProducerTable extends StateTable<ProducerState> {
   constructor() {
-    super(PRODUCERS_MAX, {
-      prefix: 1,
-      encode: encodeState,
-      decode: decodeState,
-      slotOf: (state) => state.lastSlot,
-    })
-  }
-}
-
-const STATE_BYTES = 17
-const REMEMBERED_BYTES = 36
-const NO_OFFSET = Number.MAX_SAFE_INTEGER
-
-/**
- * epoch 8 | last slot 8 | batch count 1 | each: first seq 8, last seq 8, base offset 8, appendedAt 8, checksum 4 |
- * only with gaps: stored seq 8.
- */
-function encodeState(state: ProducerState): Buffer {
-  const row = Buffer.allocUnsafe(
-    STATE_BYTES + REMEMBERED_BYTES * state.batches.length + (state.storedSeq === undefined ? 0 : 8),
-  )
-  let at = writeInt53(row, state.lastSlot, writeInt53(row, state.epoch, 0))
-  at = row.writeUInt8(state.batches.length, at)
-  for (const batch of state.batches) {
-    at = writeInt53(row, batch.lastSeq, writeInt53(row, batch.firstSeq, at))
-    at = writeInt53(row, batch.appendedAtMs, writeInt53(row, batch.baseOffset ?? NO_OFFSET, at))
-    at = row.writeUInt32BE(batch.checksum, at)
-  }
-  if (state.storedSeq !== undefined) writeInt53(row, state.storedSeq, at)
-  return row
-}
-
-function decodeState(value: Uint8Array | undefined): ProducerState {
-  invariant(value !== undefined && value.length >= STATE_BYTES, 'A stored producer has a state.')
-  const row = asBuffer(value)
-  const count = row[16]!
-  const end = STATE_BYTES + REMEMBERED_BYTES * count
-  const hasGaps = row.length === end + 8
-  const isWhole = count >= 1 && count <= REMEMBERED_BATCHES_MAX && (row.length === end || hasGaps)
-  invariant(isWhole, 'A stored producer state has the expected length.')
-  const batches: RememberedBatch[] = []
-  for (let at = STATE_BYTES; at < end; at += REMEMBERED_BYTES) {
-    const baseOffset = readUint53(row, at + 16)
-    batches.push({
-      firstSeq: readUint53(row, at),
-      lastSeq: readUint53(row, at + 8),
-      baseOffset: baseOffset === NO_OFFSET ? undefined : baseOffset,
-      appendedAtMs: readUint53(row, at + 24),
-      checksum: row.readUInt32BE(at + 32),
-    })
-  }
-  return {
-    epoch: readUint53(row, 0),
-    lastSlot: readUint53(row, 8),
-    lastSeq: batches.at(-1)!.lastSeq,
-    batches,
-    ...(hasGaps && { storedSeq: readUint53(row, end) }),
+    super(PRODUCERS_MAX, { prefix: 1, layout: PRODUCER_STATE, slotOf: (state) => state.lastSlot })
   }
 }

@@ -1,4 +1,4 @@
-import { asBuffer } from '../../../base/codec/bytes.ts'
+import { fromBytes, toBytes, u64 } from '../../../base/codec/layout.ts'
 import { NO_SLOT, type Slot } from '../../../base/ids.ts'
 import { invariant } from '../../../base/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../../consensus/paxos/state.ts'
@@ -8,7 +8,6 @@ import { batchOf, decideAppend, type DuplicateView, type OfferedBatch, type Verd
 import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
 import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../../../replication/replica/state-machine.ts'
-import { readUint53, writeInt53 } from './record-codec.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
@@ -175,9 +174,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   }
 
   #shownRow(): Row {
-    const value = Buffer.allocUnsafe(8)
-    writeInt53(value, this.#shownFrom, 0)
-    return { key: SHOWN_ROW_KEY, value }
+    return { key: SHOWN_ROW_KEY, value: toBytes(u64, this.#shownFrom) }
   }
 
   restore(rows: readonly Row[], applied: AppliedPoint): void {
@@ -186,7 +183,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     this.#keys.restore(rows)
     this.timeSteps.restore(rows)
     const shown = rows.find((row) => row.key[0] === SHOWN_ROW_KEY[0])?.value
-    this.#shownFrom = shown === undefined ? 0 : readUint53(asBuffer(shown), 0)
+    this.#shownFrom = shown === undefined ? 0 : fromBytes(u64, shown)
     this.#isShownFromChanged = false
     this.#appliedSlot = applied.slot
     this.#nextOffset = applied.nextOffset

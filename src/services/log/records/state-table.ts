@@ -1,12 +1,12 @@
 import { asBuffer } from '../../../base/codec/bytes.ts'
+import { fromBytes, toBytes, type Layout } from '../../../base/codec/layout.ts'
 import { Table } from '../../../replication/replica/table.ts'
 
 /** How the states of a table are stored as rows. */
 interface StateCodec<State> {
   /** The first byte of each row's key. It is stored on disk: do not change it. */
   readonly prefix: number
-  encode(state: State): Buffer
-  decode(value: Uint8Array | undefined): State
+  readonly layout: Layout<State>
   /** The slot that wrote the state. It restores the eviction order. */
   slotOf(state: State): number
 }
@@ -15,12 +15,12 @@ interface StateCodec<State> {
 export class StateTable<State> extends Table<string, State> {
   readonly #sizeMax: number
 
-  constructor(sizeMax: number, { prefix, encode, decode, slotOf }: StateCodec<State>) {
+  constructor(sizeMax: number, { prefix, layout, slotOf }: StateCodec<State>) {
     super({
       tag: prefix,
       keyBytes: (id) => Buffer.from(id),
-      encode,
-      decode: ({ key, value }) => [asBuffer(key).toString('utf8', 1), decode(value)],
+      encode: (state) => toBytes(layout, state),
+      decode: ({ key, value }) => [asBuffer(key).toString('utf8', 1), fromBytes(layout, value!)],
       compare: (a, b) => slotOf(a) - slotOf(b),
     })
     this.#sizeMax = sizeMax

@@ -1,13 +1,11 @@
-import { asBuffer } from '../../../base/codec/bytes.ts'
+import { fromBytes, repeated, struct, toBytes, u64 } from '../../../base/codec/layout.ts'
 import type { Row } from '../../../replication/storage/log-store.ts'
-import { readUint53, writeInt53 } from './record-codec.ts'
 
 /** Append time steps back only if the clock is behind by more than this. All replicas must use the same value. */
 const STEP_MS_MIN = 60_000
 const STEPS_MAX = 32
-/** Stored on disk: do not change it. The value holds, for each step: offset 8 | from 8 | to 8. */
+/** Stored on disk: do not change it. */
 const ROW_KEY = Buffer.of(4)
-const STEP_BYTES = 24
 
 interface Step {
   /** The first offset after the step. */
@@ -15,6 +13,8 @@ interface Step {
   readonly fromMs: number
   readonly toMs: number
 }
+
+const STEPS = repeated(struct<Step>({ offset: u64, fromMs: u64, toMs: u64 }))
 
 /** The append time that follows `lastMs` when the clock shows `clockMs`. */
 export function nextAppendTime(lastMs: number, clockMs: number): number {
@@ -54,21 +54,12 @@ export class TimeSteps {
   }
 
   allRows(): readonly Row[] {
-    if (this.#steps.length === 0) return []
-    const value = Buffer.allocUnsafe(this.#steps.length * STEP_BYTES)
-    let at = 0
-    for (const { offset, fromMs, toMs } of this.#steps)
-      for (const number of [offset, fromMs, toMs]) at = writeInt53(value, number, at)
-    return [{ key: ROW_KEY, value }]
+    return this.#steps.length === 0 ? [] : [{ key: ROW_KEY, value: toBytes(STEPS, this.#steps) }]
   }
 
   restore(rows: readonly Row[]): void {
-    const value = asBuffer(rows.find(({ key }) => key[0] === ROW_KEY[0])?.value ?? Buffer.alloc(0))
-    this.#steps = Array.from({ length: value.length / STEP_BYTES }, (_, index) => ({
-      offset: readUint53(value, index * STEP_BYTES),
-      fromMs: readUint53(value, index * STEP_BYTES + 8),
-      toMs: readUint53(value, index * STEP_BYTES + 16),
-    }))
+    const value = rows.find(({ key }) => key[0] === ROW_KEY[0])?.value
+    this.#steps = value === undefined ? [] : fromBytes(STEPS, value)
     this.#isChanged = false
   }
 }

@@ -1,24 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ERROR_CODES } from '../../../../src/base/error-codes.ts'
-import { ByteReader, MalformedBytesError, ByteWriter } from '../../../../src/base/codec/bytes.ts'
+import { ByteReader, MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
+import { fromBytes, toBytes, type Layout } from '../../../../src/base/codec/layout.ts'
 import { SynodError } from '../../../../src/base/errors.ts'
 import {
-  decodeResponse,
-  decodeCancel,
-  decodeError,
-  decodeRequest,
-  encodeResponse,
-  encodeCancel,
-  encodeError,
-  encodeRequest,
+  CANCEL,
+  FAILURE,
+  REQUEST,
+  RESPONSE,
 } from '../../../../src/replication/transport/codec/request-codec.ts'
 import fc from 'fast-check'
 
-function reader(write: (writer: ByteWriter) => void): ByteReader {
-  const writer = new ByteWriter()
-  write(writer)
-  return new ByteReader(Buffer.concat(writer.finish()))
+function roundTrip<Value>(layout: Layout<Value>, value: Value): Value {
+  return fromBytes(layout, toBytes(layout, value))
 }
 
 const body = fc.uint8Array({ maxLength: 10_000 })
@@ -31,15 +26,15 @@ test('a request and its response round-trip', () => {
   })
   fc.assert(
     fc.property(header, body, (facts, bytes) => {
-      const request = decodeRequest(reader((writer) => encodeRequest(writer, facts, bytes)))
+      const request = roundTrip(REQUEST, { ...facts, body: bytes })
       assert.deepEqual(
         { ...request, body: Buffer.from(request.body) },
         { ...facts, body: Buffer.from(bytes) },
       )
-      const answer = decodeResponse(reader((writer) => encodeResponse(writer, facts.id, bytes)))
+      const answer = roundTrip(RESPONSE, { id: facts.id, body: bytes })
       assert.equal(answer.id, facts.id)
-      assert.ok(answer.body.equals(bytes))
-      assert.equal(decodeCancel(reader((writer) => encodeCancel(writer, facts.id))), facts.id)
+      assert.ok(Buffer.from(answer.body).equals(bytes))
+      assert.equal(roundTrip(CANCEL, facts).id, facts.id)
     }),
   )
 })
@@ -58,9 +53,7 @@ test('an error keeps its code, detail, hint, facts and retry delay', () => {
   })
   fc.assert(
     fc.property(errors, ({ code, detail, ...more }) => {
-      const { id, error } = decodeError(
-        reader((writer) => encodeError(writer, 3, new SynodError(code, detail, more))),
-      )
+      const { id, error } = roundTrip(FAILURE, { id: 3, error: new SynodError(code, detail, more) })
       assert.equal(id, 3)
       assert.ok(error instanceof SynodError)
       const { hint, facts, retryAfterMs } = error
@@ -74,16 +67,13 @@ test('an error keeps its code, detail, hint, facts and retry delay', () => {
 
 test('an oversized error loses its facts but keeps its code and detail', () => {
   const large = new SynodError('offset-mismatch', 'Too low.', { facts: { text: 'x'.repeat(100_000) } })
-  const { error } = decodeError(reader((writer) => encodeError(writer, 1, large)))
+  const { error } = roundTrip(FAILURE, { id: 1, error: large })
   assert.deepEqual([error.code, error.message, error.facts], ['offset-mismatch', 'Too low.', {}])
 })
 
 test('an error code of a later version reads as internal', () => {
-  const bytes = reader((writer) => {
-    writer.u64(1)
-    writer.bytes(Buffer.from('{"code":"of-tomorrow","detail":"New.","facts":{"__proto__":{"x":1}}}'))
-  })
-  const { error } = decodeError(bytes)
+  const body = Buffer.from('{"code":"of-tomorrow","detail":"New.","facts":{"__proto__":{"x":1}}}')
+  const { error } = fromBytes(FAILURE, toBytes(RESPONSE, { id: 1, body }))
   assert.equal(error.code, 'internal')
   assert.equal(Object.hasOwn(error.facts, '__proto__'), false)
 })
@@ -91,9 +81,9 @@ test('an error code of a later version reads as internal', () => {
 test('random bytes are rejected with a typed error or decode to something', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-      for (const decode of [decodeRequest, decodeResponse, decodeCancel, decodeError]) {
+      for (const { read } of [REQUEST, RESPONSE, CANCEL, FAILURE]) {
         try {
-          decode(new ByteReader(Buffer.from(bytes)))
+          read(new ByteReader(Buffer.from(bytes)))
         } catch (error) {
           assert.ok(error instanceof MalformedBytesError, String(error))
         }

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { KeyRing } from '../../../../src/replication/transport/key-ring.ts'
 import { fixedSecrets } from '../../../../src/base/cluster-secrets.ts'
 import { MalformedBytesError } from '../../../../src/base/codec/bytes.ts'
+import { remainingBytes } from '../../../../src/base/codec/layout.ts'
 import { encodeFrame, framesOf } from '../../../../src/replication/transport/codec/frames.ts'
 import { flushTag, FlushReader, ForgedFlushError } from '../../../../src/replication/transport/lanes/flush.ts'
 import { FLUSH_BYTES_MAX } from '../../../../src/replication/transport/limits.ts'
@@ -109,7 +110,7 @@ test('a reader that was closed within a flush hands on nothing more', () => {
 
 test('frames come out of a flush as they went in', () => {
   const frames = [0, 5_000, 3].map((size, index) =>
-    encodeFrame(0xffffffff - index, index + 1, (writer) => writer.bytes(Buffer.alloc(size, index))),
+    encodeFrame(0xffffffff - index, { type: index + 1, layout: remainingBytes }, Buffer.alloc(size, index)),
   )
   const bytes = Buffer.concat(frames.flatMap((frame) => frame.chunks))
   const got = [...framesOf(bytes)]

@@ -1,17 +1,14 @@
-import { ByteReader } from '../../../../src/base/codec/bytes.ts'
 import type { Heartbeat } from '../../../../src/consensus/detector/heartbeat.ts'
 import type { Message } from '../../../../src/consensus/paxos/messages.ts'
-import { decodeDigest } from '../../../../src/replication/transport/codec/digest-codec.ts'
 import {
-  encodeDigestFrame,
-  encodeHeartbeatFrame,
+  decodePayload,
+  encodeFrame,
   encodeMessageFrame,
-  FRAME_TYPE,
+  FRAME,
   framesOf,
   type EncodedFrame,
 } from '../../../../src/replication/transport/codec/frames.ts'
-import { decodeHeartbeat } from '../../../../src/replication/transport/codec/heartbeat-codec.ts'
-import { decodeMessage, messageKindOf } from '../../../../src/replication/transport/codec/message-codec.ts'
+import { formatOfType } from '../../../../src/replication/transport/codec/message-codec.ts'
 import {
   PeerUnreachable,
   type ClusterBootstrap,
@@ -87,13 +84,15 @@ export class SimulatedTransport implements Transport {
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
     if (this.#end === undefined || !this.#peers.has(to)) return
     if (this.#context.queue.nowMs < this.namesStoreFromMs) return
-    if (this.#context.swarm.isEncoded) return this.#sendFrame(to, encodeHeartbeatFrame(heartbeat), () => {})
+    if (this.#context.swarm.isEncoded)
+      return this.#sendFrame(to, encodeFrame(0, FRAME.HEARTBEAT, heartbeat), () => {})
     this.#context.lanes.send(this.#id, to, (end) => end.handlers.onHeartbeat(this.#id, heartbeat))
   }
 
   sendDigest(to: BrokerId, digest: Digest): void {
     if (this.#end === undefined || !this.#peers.has(to)) return
-    if (this.#context.swarm.isEncoded) return this.#sendFrame(to, encodeDigestFrame(digest), () => {})
+    if (this.#context.swarm.isEncoded)
+      return this.#sendFrame(to, encodeFrame(0, FRAME.DIGEST, digest), () => {})
     this.#context.lanes.send(this.#id, to, (end) => end.handlers.onDigest(this.#id, digest))
   }
 
@@ -161,12 +160,11 @@ export class SimulatedTransport implements Transport {
     const from = this.#id
     this.#context.lanes.send(from, to, ({ handlers }) => {
       note()
-      for (const { group, type, payload } of framesOf(bytes)) {
-        const kind = messageKindOf(type)
-        const reader = new ByteReader(payload)
-        if (type === FRAME_TYPE.DIGEST) handlers.onDigest(from, decodeDigest(reader))
-        else if (kind === undefined) handlers.onHeartbeat(from, decodeHeartbeat(reader))
-        else handlers.onMessage(from, group, decodeMessage(kind, reader))
+      for (const frame of framesOf(bytes)) {
+        if (frame.type === FRAME.DIGEST.type) handlers.onDigest(from, decodePayload(FRAME.DIGEST, frame))
+        else if (frame.type === FRAME.HEARTBEAT.type)
+          handlers.onHeartbeat(from, decodePayload(FRAME.HEARTBEAT, frame))
+        else handlers.onMessage(from, frame.group, decodePayload(formatOfType(frame.type), frame))
       }
     })
   }

@@ -1,6 +1,10 @@
 import type { Write } from '../../../../src/consensus/paxos/effects.ts'
 import { LogIndex } from '../../../../src/replication/storage/index/log-index.ts'
-import { encodeBatch, readBatch, type BatchRow } from '../../../../src/replication/storage/index/rows.ts'
+import {
+  encodeBatchRow,
+  readBatchRow,
+  type BatchRow,
+} from '../../../../src/replication/storage/index/rows.ts'
 import {
   JournalWriter,
   type JournalItem,
@@ -27,13 +31,13 @@ export async function hideIndexGaps(index: MemoryKeyValue): Promise<void> {
   })
   let before: BatchRow = { number: 0, fromLsn: 0, toLsn: 0 }
   for (const { key, value } of pairs) {
-    const row = readBatch(key, value)
+    const row = readBatchRow(key, value)
     if (row === undefined) continue
     const isBase = numberOf(key) === BASE_NUMBER
     for (let number = before.number + 1; !isBase && number < row.number; number++) {
       const filler = { number, fromLsn: before.toLsn, toLsn: row.fromLsn }
       await index.batch(
-        [{ type: 'put', key: batchKey(number), value: encodeBatch(batchKey(number), filler) }],
+        [{ type: 'put', key: batchKey(number), value: encodeBatchRow(batchKey(number), filler) }],
         { sync: true },
       )
       before = filler
